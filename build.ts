@@ -58,7 +58,7 @@ if (!isFresh()) {
 }
 const isForTesting = process.argv.includes('--testing');
 if (isForTesting || process.argv.includes('--types')) writeTypes();
-if (isForTesting) await makeTestingPackage();
+if (isForTesting) makeTestingPackage();
 
 function isFresh(): boolean {
   const builtMs = statSync(`${dist}/src/main.js`, { throwIfNoEntry: false })?.mtimeMs ?? 0;
@@ -93,6 +93,11 @@ async function findBundler(): Promise<typeof import('rolldown') | undefined> {
 
 async function bundle({ rolldown }: typeof import('rolldown')): Promise<void> {
   rmSync(next, { recursive: true, force: true });
+  const codes: string[] = [];
+  const renderChunk = (code: string, { fileName }: { fileName: string }): { code: string; map: null } => {
+    codes.push(code);
+    return { code: bindAsConstants(takeBuiltins(takeLateLibraries(code, dirname(fileName)))), map: null };
+  };
   const build = await rolldown({
     input: {
       'src/shared/main': `${root}/src/main.ts`, 'src/node-check': `${root}/src/node-check.ts`, 'src/scripting/scripts': `${root}/src/scripting/scripts.ts`, ...threadEntries(),
@@ -103,16 +108,20 @@ async function bundle({ rolldown }: typeof import('rolldown')): Promise<void> {
     platform: 'node',
     external: [/^node:/, '@napi-rs/nice'],
     transform: { define: { __dirname: 'import.meta.dirname' } },
-    plugins: [notePackages, stampCommit, plainFields],
+    plugins: [notePackages, stampCommit, plainFields, { name: 'finish', renderChunk }],
   });
-  const { output } = await build.write({ dir: next, format: 'esm', entryFileNames: '[name].js', chunkFileNames: 'src/shared/[name].js', comments: false, sourcemap: 'hidden' });
+  const { output } = await build.write({
+    dir: next, format: 'esm', entryFileNames: '[name].js', chunkFileNames: 'src/shared/[name].js', comments: false, sourcemap: 'hidden',
+    // Each thread holds the text of what it has loaded. Functions and classes keep their names, for the stacks of
+    // errors.
+    minify: { compress: false, mangle: { keepNames: true }, codegen: { removeWhitespace: true, asciiOnly: true } },
+  });
   await bundleLibrary(rolldown);
   await bundleQuickPrograms(rolldown);
   const chunks = output.filter((part) => part.type === 'chunk');
-  const libraries = await bundleLateLibraries(rolldown, chunks.map(({ code }) => code));
+  const libraries = await bundleLateLibraries(rolldown, codes);
   for (const part of output) {
-    if (part.type === 'chunk') writeFileSync(`${next}/${part.fileName}`, escapeBeyondAscii(bindAsConstants(takeBuiltins(takeLateLibraries(part.code, dirname(part.fileName))))));
-    else if (part.fileName.endsWith('.map')) writeFileSync(`${next}/${part.fileName}`, withoutSources(String(part.source)));
+    if (part.type === 'asset' && part.fileName.endsWith('.map')) writeFileSync(`${next}/${part.fileName}`, withoutSources(String(part.source)));
   }
   // The live page is sent as it is (src/http/live/page.ts).
   cpSync(`${root}/src/http/page`, `${next}/src/shared/page`, { recursive: true });
@@ -295,15 +304,11 @@ function writeIfNew(path: string, text: string): void {
  * Makes the package for those who only want servers for tests: the same program without what an operator needs, and without a Node of its own,
  * so that it is small and has neither dependencies nor install scripts.
  */
-async function makeTestingPackage(): Promise<void> {
+function makeTestingPackage(): void {
   const target = `${root}/dist-testing`;
   rmSync(target, { recursive: true, force: true });
   for (const path of ['dist', 'LICENSE', 'src/node-options.txt']) cpSync(`${root}/${path}`, `${target}/${path}`, { recursive: true, filter: (file) => !/\.(map|archive)$|late-parts\.json$|program-\w+\.js\./.test(file) });
   removeOperatorsProgram(`${target}/dist`);
-  // This package has no source maps, which would need the lines as they are.
-  for (const path of globSync(`${target}/dist/src/shared/{run-node,table,door-duties}.js`)) {
-    writeFileSync(path, await withoutSpaces(readFileSync(path, 'utf8')));
-  }
   // This package lacks the other pages, so links to them become plain text.
   const page = readFileSync(`${root}/docs/testing.md`, 'utf8');
   writeFileSync(`${target}/README.md`, page.replaceAll(/\[([^\][]+)\]\([\w./-]+(#[\w-]+)?\)/g, '$1'));
@@ -326,7 +331,7 @@ function removeOperatorsProgram(folder: string): void {
     // The threads of doors load scripts and families from files of their own.
     const texts = globSync('{workers,src/shared,src/scripting,src/families/*}/*.js', { cwd: folder }).map((path) => readFileSync(`${folder}/${path}`, 'utf8'));
     // Piscina's worker is found by its name, and the programs by that which their starts know.
-    const unused = parts.filter((name) => !/^(worker|program-\w+)\.js$/.test(name) && !texts.some((text) => text.includes(`/${name}"`)));
+    const unused = parts.filter((name) => !/^(worker|program-\w+)\.js$/.test(name) && !texts.some((text) => text.includes(`/${name}`)));
     if (unused.length === 0) return;
     for (const name of unused) rmSync(`${shared}/${name}`);
   }
@@ -357,7 +362,7 @@ function bindAsConstants(code: string): string {
   return code.replaceAll(/^import \{ (.*) \} (from ".*";)$/gm, (_, list: string, from: string) => {
     const pairs = pairsOf(list);
     return `import { ${pairs.map(([outer, name]) => `${outer} as ${name}$in`)} } ${from} const ${pairs.map(([, name]) => `${name} = ${name}$in`)};`;
-  }).replace(/^export \{ (.*) \};$/m, (_, list: string) => {
+  }).replace(/^export \{ (\S.*) \};$/m, (_, list: string) => {
     const pairs = pairsOf(list);
     return `const ${pairs.map(([name, outer]) => `${outer}$out = ${name}`)}; export { ${pairs.map(([, outer]) => `${outer}$out as ${outer}`)} };`;
   });

@@ -13,8 +13,6 @@ shift
 case ${1-} in
   -v | --version | -h | --help | -p | -a | -s | status | cluster | group | backup | archive | restore | rewind \
     | check | import | compare | doctor | memory | keys | benchmark | completion) exec "$server" "$@" ;;
-  # Clients of a container come from outside of it. Whoever has a configuration file says there whom the server answers.
-  '' | --*) set -- --protected-mode no "$@" ;;
 esac
 
 # Other images take options from these variables. They are split at blanks, and a star in them is no pattern.

@@ -15,6 +15,9 @@ process.env['NODE_COMPILE_CACHE'] ??= `${root}node_modules/.cache/tessera`;
 process.env['TESSERA_ASSERT_ALL'] ??= 'yes';
 /** A rehearsal would triple the cost of a start. The pool's servers have one all the same. */
 process.env['TESSERA_SKIP_REHEARSAL'] ??= 'yes';
+/** Servers with all doors have a worker for each shard too, and the host's memory adds no shards. */
+process.env['TESSERA_ALL_WORKERS'] ??= 'yes';
+process.env['TESSERA_SHARDS_BY_CORES'] ??= 'yes';
 /** The temporary directory of macOS is behind a symbolic link, and its name leaves little room for that of a unix socket. */
 if (process.platform === 'darwin') process.env['TMPDIR'] = realpathSync('/tmp');
 /** What unit tests name that start processes or threads, that listen to signals, or that play the tests of other files, which a process loads only once. */

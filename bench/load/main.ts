@@ -17,6 +17,7 @@
  * For `applications`, `mix` and `production`, --turns is the number of each server's turns of 50 ms. The last two take
  * --warm and --shards too. For `counts`, --only names requests, and --rounds is the number of Tessera's starts.
  * For `commands`, --only is a regular expression for the calls, and --keys the number of elements of a large value.
+ * So it is for `growth`, where --keys is the length of the shorter lists.
  * For `size`, --gb is about the size of the data set (1 unless given).
  * For `fleet`, --nodes is the size of the large cluster (30 unless given), and `--only migration` skips the rest.
  * --by-cores compares each part with one shard and with the defaults of 16 and 64 cores, in bench/results/by-cores.md.

@@ -5,7 +5,7 @@ import type { Contestant } from '../support/contestants.ts';
 import type { Report } from '../support/report.ts';
 import type { Effort } from '../support/workloads.ts';
 import { measureCold } from './cold.ts';
-import { measureCompressedMemory, measureCompressionCost } from './compression.ts';
+import { measureCache } from './compression.ts';
 import { measureCores } from './cores.ts';
 import { obstacleToCounting } from './counts/tracer.ts';
 import { measureFailover } from './failover.ts';
@@ -27,7 +27,7 @@ import { measureThroughput } from './throughput.ts';
 import { measureVectors } from './vectors.ts';
 
 /** These look for costly commands and for costs of more shards, and run only if they are named. */
-export const surveys = ['commands', 'shards-commands', 'shards-jobs'];
+export const surveys = ['commands', 'growth', 'shards-commands', 'shards-jobs'];
 
 const [flag, text] = [{ type: 'boolean' }, { type: 'string' }] as const;
 export const optionTable = {
@@ -79,6 +79,10 @@ export function partsOf(values: Values): Readonly<Record<string, (report: Report
         const { measureCommands } = await import('./commands.ts');
         const contestants = withRedis(tessera(Number(values.shards ?? 16), 1));
         await measureCommands(contestants, effort(24), Number(values.keys ?? 1000), report);
+      },
+      growth: async (report: Report) => {
+        const { measureGrowth } = await import('./growth.ts');
+        await measureGrowth(tessera(Number(values.shards ?? 4), 1), effort(3), size(2000, values.keys), report);
       },
       fleet: async (report: Report) => {
         const ours = tesseraFor(Number(values.cores ?? 2));
@@ -137,8 +141,7 @@ export function partsOf(values: Values): Readonly<Record<string, (report: Report
     cold: (report) => measureCold(subject(1), Math.max(4, size(48)) * 2 ** 20, size(200_000, values.requests), report),
     compression: async (report) => {
       const contestants = withPeers(subject(16)).filter(({ kind }) => kind !== 'redis');
-      await measureCompressedMemory(contestants, size(250_000, values.keys), values.only ?? '', report);
-      await measureCompressionCost(subject(16), size(20_000), values.only ?? '', report);
+      await measureCache(contestants, size(400_000, values.keys), report);
     },
     corpus: (report) => measureCorpus(subject(1), size(200_000, values.keys), rounds(1), report),
     forwarding: (report) => measureForwarding(subject(1), rounds(3), size(600_000, values.requests), report),

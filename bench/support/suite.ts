@@ -19,11 +19,15 @@ export function suiteFiles(page: string): Map<string, string> {
   const loads = loadsOf(page).toSorted((one, other) => one.ratio - other.ratio);
   const [, title] = /^!\[(.*)\]\(suite\.svg\)$/m.exec(page)!;
   const figures = { version: /^- Tessera: (?:[\d.]+-)?(\S+),/m.exec(page)![1]!, ...figuresOf(loads) };
-  const lines = Object.entries(figures).map(([name, text]) => `${name} = ${text}\n`);
   return new Map([
-    ['suite.md', `${page.split(figuresStart)[0]}${figuresStart}${lines.join('')}-->\n`],
+    ['suite.md', withFigures(page, figures)],
     ['suite.svg', drawRatios(title!, loads)],
   ]);
+}
+
+export function withFigures(page: string, figures: Readonly<Record<string, string | number>>): string {
+  const lines = Object.entries(figures).map(([name, text]) => `${name} = ${text}\n`);
+  return `${page.split(figuresStart)[0]}${figuresStart}${lines.join('')}-->\n`;
 }
 
 function loadsOf(page: string): Load[] {
@@ -48,7 +52,7 @@ function figuresOf(sorted: readonly Load[]): Record<string, string | number> {
   };
 }
 
-function meanOf(loads: readonly Load[]): number {
+export function meanOf(loads: readonly Pick<Load, 'ratio'>[]): number {
   return Math.exp(loads.reduce((sum, { ratio }) => sum + Math.log(ratio), 0) / loads.length);
 }
 

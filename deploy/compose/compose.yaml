@@ -5,6 +5,8 @@ x-member: &member
   build: ../..
   command: [/etc/tessera/tessera.conf, --pidfile, /tmp/tessera.pid]
   user: '999:999'
+  # The server stays within this. It follows from maxmemory and cores in tessera.conf (docs/sizing.md).
+  mem_limit: 1536m
   read_only: true
   tmpfs: [/tmp]
   cap_drop: [ALL]

@@ -191,7 +191,7 @@ function isAllowed({ commands, firstArguments }: Selector, request: Request): bo
   if (commands[id] === 1) return true;
   const words = firstArguments.get(id);
   const at = isSubcommand(id) ? 2 : 1;
-  return words !== undefined && request.argc > at && words.includes(request.text(at).toLowerCase());
+  return words !== undefined && request.argc > at && words.has(request.text(at).toLowerCase());
 }
 
 function readsAllKeys({ hasAllKeys, keys }: Selector): boolean {

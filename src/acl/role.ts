@@ -1,16 +1,15 @@
 /** A role: rights under a name, which users are given. What a role allows, each of its users may do. */
 import { roleNameErrors, ruleErrors } from '../protocol/acl-errors.ts';
 import { Selector } from './selector.ts';
-import { describeSelectors, withRule } from './selector-list.ts';
-import type { SelectorList } from './selector-list.ts';
+import { applyRule, describeSelectors } from './selector-list.ts';
 
 export type Roles = ReadonlyMap<string, Role>;
 
 export class Role {
   readonly name: string;
-  selectors: SelectorList;
+  readonly selectors: Selector[];
 
-  constructor(name: string, selectors: SelectorList) {
+  constructor(name: string, selectors: Selector[]) {
     this.name = name;
     this.selectors = selectors;
   }
@@ -27,10 +26,7 @@ export class Role {
 
   /** Applies a rule. Returns the reason if that is not possible, as with all rules that only users can have. */
   apply(rule: string, hasAllChannels: boolean): string | undefined {
-    const changed = withRule(this.selectors, rule, hasAllChannels);
-    if (typeof changed === 'string') return changed;
-    this.selectors = changed;
-    return undefined;
+    return applyRule(this.selectors, rule, hasAllChannels);
   }
 
   /** The role as a line of the ACL file. */

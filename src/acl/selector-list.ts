@@ -7,13 +7,13 @@ import { Selector } from './selector.ts';
 export type SelectorList = readonly Selector[];
 
 /**
- * Applies a rule and returns the list with it; the first set of rights is changed in place. If that is not possible, the reason is
- * returned. `hasAllChannels` is the setting acl-pubsub-default.
+ * Applies a rule to the list, in place. Returns the reason if that is not possible. `hasAllChannels` is the setting
+ * acl-pubsub-default.
  */
-export function withRule(selectors: SelectorList, rule: string, hasAllChannels: boolean): SelectorList | string {
-  if (rule === '') return selectors;
-  if (rule.toLowerCase() === 'clearselectors') return selectors.slice(0, 1);
-  if (!rule.startsWith('(') || !rule.endsWith(')')) return selectors[0]!.apply(rule) ?? selectors;
+export function applyRule(selectors: Selector[], rule: string, hasAllChannels: boolean): string | undefined {
+  if (rule === '') return undefined;
+  if (rule.toLowerCase() === 'clearselectors') return void selectors.splice(1);
+  if (!rule.startsWith('(') || !rule.endsWith(')')) return selectors[0]!.apply(rule);
   const added = new Selector(hasAllChannels);
   const words = splitWords(fromBytes(rule.slice(1, -1)));
   if (words === undefined) return ruleErrors.syntax;
@@ -21,7 +21,8 @@ export function withRule(selectors: SelectorList, rule: string, hasAllChannels: 
     const refusal = added.apply(byteText(word));
     if (refusal !== undefined) return refusal;
   }
-  return [...selectors, added];
+  selectors.push(added);
+  return undefined;
 }
 
 /** Returns the rules that would make this list again. */

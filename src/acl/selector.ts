@@ -17,9 +17,9 @@ export class Selector {
   /** Holds 1 for each command that may be executed. */
   readonly commands = new Uint8Array(rows.length);
   /** The commands that may only be executed with certain first arguments, which are given in lower case. */
-  readonly firstArguments = new Map<number, readonly string[]>();
-  keys: readonly Pattern[] = [];
-  channels: readonly Pattern[] = [];
+  readonly firstArguments = new Map<number, Set<string>>();
+  keys: Pattern[] = [];
+  channels: Pattern[] = [];
   hasAllCommands = false;
   hasAllKeys = false;
   hasAllChannels: boolean;
@@ -29,8 +29,11 @@ export class Selector {
   shortcuts: Uint8Array | undefined;
   /** Whether commands that later versions add are allowed too. */
   #hasFuture = false;
-  /** The rules for commands and categories in their order, without those that later ones have replaced. */
-  #rules: readonly string[] = [];
+  /** The signs of the rules for commands and categories in their order, without those that later ones have replaced. */
+  #rules = new Map<string, string>();
+  /** The place of each text among `keys`, and the texts of `channels`. */
+  #keyPlaces = new Map<string, number>();
+  #channelTexts = new Set<string>();
 
   constructor(hasAllChannels: boolean) {
     this.hasAllChannels = hasAllChannels;
@@ -39,14 +42,16 @@ export class Selector {
   copy(): Selector {
     const copy = new Selector(this.hasAllChannels);
     copy.commands.set(this.commands);
-    for (const [id, words] of this.firstArguments) copy.firstArguments.set(id, words);
-    copy.keys = this.keys;
-    copy.channels = this.channels;
+    for (const [id, words] of this.firstArguments) copy.firstArguments.set(id, new Set(words));
+    copy.keys = [...this.keys];
+    copy.channels = [...this.channels];
+    copy.#keyPlaces = new Map(this.#keyPlaces);
+    copy.#channelTexts = new Set(this.#channelTexts);
     copy.hasAllCommands = this.hasAllCommands;
     copy.hasAllKeys = this.hasAllKeys;
     copy.databases = this.databases;
     copy.#hasFuture = this.#hasFuture;
-    copy.#rules = this.#rules;
+    copy.#rules = new Map(this.#rules);
     return copy;
   }
 
@@ -77,13 +82,25 @@ export class Selector {
     this.commands.fill(isAllowed ? 1 : 0);
     this.firstArguments.clear();
     this.hasAllCommands = this.#hasFuture = isAllowed;
-    this.#rules = [];
+    this.#rules.clear();
+  }
+
+  setAllKeys(isAllowed: boolean): void {
+    this.hasAllKeys = isAllowed;
+    this.keys = [];
+    this.#keyPlaces.clear();
+  }
+
+  setAllChannels(isAllowed: boolean): void {
+    this.hasAllChannels = isAllowed;
+    this.channels = [];
+    this.#channelTexts.clear();
   }
 
   // These return the rights as rules that would give them again.
 
   get commandRules(): string {
-    return [this.#hasFuture ? '+@all' : '-@all', ...this.#rules].join(' ');
+    return [this.#hasFuture ? '+@all' : '-@all', ...Array.from(this.#rules, ([name, sign]) => sign + name)].join(' ');
   }
 
   get keyRules(): string {
@@ -110,17 +127,17 @@ export class Selector {
     if (found === null || blanks.test(found[2]!)) return ruleErrors.syntax;
     const [, letters = 'rw', text = ''] = found;
     const permissions = (/r/i.test(letters) ? Permission.read : 0) | (/w/i.test(letters) ? Permission.write : 0);
-    const known = this.keys.find((pattern) => pattern.text === text);
-    this.keys = known === undefined
-      ? [...this.keys, new Pattern(text, permissions)]
-      : this.keys.map((pattern) => (pattern === known ? new Pattern(text, known.permissions | permissions) : pattern));
+    const place = this.#keyPlaces.get(text) ?? this.keys.length;
+    this.keys[place] = new Pattern(text, (this.keys[place]?.permissions ?? 0) | permissions);
+    this.#keyPlaces.set(text, place);
     return undefined;
   }
 
   #addChannels(text: string): string | undefined {
     if (this.hasAllChannels) return ruleErrors.afterAllChannels;
     if (blanks.test(text)) return ruleErrors.syntax;
-    if (!this.channels.some((pattern) => pattern.text === text)) this.channels = [...this.channels, new Pattern(text)];
+    if (!this.#channelTexts.has(text)) this.channels.push(new Pattern(text));
+    this.#channelTexts.add(text);
     return undefined;
   }
 
@@ -157,8 +174,7 @@ export class Selector {
     if (argument === '' || blanks.test(argument)) return ruleErrors.syntax;
     if (namedSubcommands(command).length > 0) return ruleErrors.unknown;
     this.#keepRule(name, true);
-    const known = this.firstArguments.get(command) ?? [];
-    if (!known.includes(argument)) this.firstArguments.set(command, [...known, argument]);
+    this.firstArguments.set(command, (this.firstArguments.get(command) ?? new Set<string>()).add(argument));
     return undefined;
   }
 
@@ -178,19 +194,21 @@ export class Selector {
   }
 
   #keepRule(name: string, isAllowed: boolean): void {
-    const others = this.#rules.filter((rule) => rule.slice(1) !== name && !rule.startsWith(`${name}|`, 1));
-    this.#rules = [...others, `${isAllowed ? '+' : '-'}${name}`];
+    const rules = this.#rules;
+    if (!name.includes('|')) for (const other of rules.keys()) if (other.startsWith(`${name}|`)) rules.delete(other);
+    rules.delete(name);
+    rules.set(name, isAllowed ? '+' : '-');
   }
 }
 
 /** The rules that consist of a fixed word. */
 const wholeRules = new Map(Object.entries<(selector: Selector) => void>({
-  allkeys: (selector) => setKeys(selector, true),
-  '~*': (selector) => setKeys(selector, true),
-  resetkeys: (selector) => setKeys(selector, false),
-  allchannels: (selector) => setChannels(selector, true),
-  '&*': (selector) => setChannels(selector, true),
-  resetchannels: (selector) => setChannels(selector, false),
+  allkeys: (selector) => selector.setAllKeys(true),
+  '~*': (selector) => selector.setAllKeys(true),
+  resetkeys: (selector) => selector.setAllKeys(false),
+  allchannels: (selector) => selector.setAllChannels(true),
+  '&*': (selector) => selector.setAllChannels(true),
+  resetchannels: (selector) => selector.setAllChannels(false),
   alldbs: (selector) => { selector.databases = undefined; },
   resetdbs: (selector) => { selector.databases = new Set(); },
   allcommands: (selector) => selector.setAllCommands(true),
@@ -198,16 +216,6 @@ const wholeRules = new Map(Object.entries<(selector: Selector) => void>({
   nocommands: (selector) => selector.setAllCommands(false),
   '-@all': (selector) => selector.setAllCommands(false),
 }));
-
-function setKeys(selector: Selector, isAllowed: boolean): void {
-  selector.hasAllKeys = isAllowed;
-  selector.keys = [];
-}
-
-function setChannels(selector: Selector, isAllowed: boolean): void {
-  selector.hasAllChannels = isAllowed;
-  selector.channels = [];
-}
 
 function prefixOf(permissions: number): string {
   return permissions === Permission.all ? '~' : permissions === Permission.read ? '%R~' : '%W~';

@@ -4,7 +4,7 @@ import { ruleErrors } from '../protocol/acl-errors.ts';
 import { namedRoles } from './role.ts';
 import type { Role, Roles } from './role.ts';
 import { Selector } from './selector.ts';
-import { describeSelectors, withRule } from './selector-list.ts';
+import { applyRule, describeSelectors } from './selector-list.ts';
 import type { SelectorList } from './selector-list.ts';
 
 let nextNumber = 1;
@@ -24,12 +24,12 @@ export class User {
   /** Whether RESTORE is told to trust what the user sends. It is checked nevertheless. */
   skipsSanitizing = false;
   /** The SHA-256 digests of the passwords, in hexadecimal. */
-  passwords: readonly string[] = [];
+  passwords = new Set<string>();
   /** The rights that are the user's own. */
-  own: SelectorList;
+  own: Selector[];
   roles: readonly Role[] = [];
   /** All sets of rights: the user's own, then those of the roles. A command is allowed by any of them. */
-  selectors: SelectorList;
+  selectors: Selector[];
   /** A number that changes with the rules. */
   version = 0;
   /** The number that identifies the user to all threads. */
@@ -47,7 +47,8 @@ export class User {
 
   /** Returns a copy of the user's rights, which `Object.assign` gives to another user in one step. */
   copyRights(): Rights {
-    const { isOn, needsNoPassword, skipsSanitizing, passwords, roles } = this;
+    const { isOn, needsNoPassword, skipsSanitizing, roles } = this;
+    const passwords = new Set(this.passwords);
     const own = this.own.map((selector) => selector.copy());
     return { isOn, needsNoPassword, skipsSanitizing, passwords, own, roles, selectors: together(own, roles) };
   }
@@ -83,10 +84,14 @@ export class User {
       this.#grant(this.own, named);
       return undefined;
     }
-    const own = withRule(this.own, rule, hasAllChannels);
-    if (typeof own === 'string') return own;
-    this.#grant(own, this.roles);
-    return undefined;
+    const { own, selectors } = this;
+    const count = own.length;
+    const refusal = applyRule(own, rule, hasAllChannels);
+    // The sets of the roles stand behind the user's own, which are not copied again for each rule.
+    const keptCount = Math.min(count, own.length);
+    if (selectors !== own) selectors.splice(keptCount, count - keptCount, ...own.slice(keptCount));
+    descriptions.delete(selectors);
+    return refusal;
   }
 
   /** Whether the user may still listen to these channels and patterns. Patterns are judged by their own text. */
@@ -106,7 +111,7 @@ export class User {
     const { hash, timingSafeEqual } = crypto();
     const given = hash('sha256', password, 'buffer');
     // All digests are compared, so that the time reveals nothing.
-    return this.passwords.filter((digest) => timingSafeEqual(given, Buffer.from(digest, 'hex'))).length > 0;
+    return [...this.passwords].filter((digest) => timingSafeEqual(given, Buffer.from(digest, 'hex'))).length > 0;
   }
 
   /** The flags as ACL GETUSER names them. */
@@ -137,11 +142,11 @@ export class User {
   }
 
   #lineWith(selectors: SelectorList): string {
-    const passwords = this.passwords.map((digest) => `#${digest}`);
+    const passwords = Array.from(this.passwords, (digest) => `#${digest}`);
     return ['user', this.name, ...this.flags, ...passwords, describeSelectors(selectors)].join(' ');
   }
 
-  #grant(own: SelectorList, roles: readonly Role[]): void {
+  #grant(own: Selector[], roles: readonly Role[]): void {
     this.own = own;
     this.roles = roles;
     this.selectors = together(own, roles);
@@ -151,20 +156,15 @@ export class User {
     const isPlain = rule.startsWith('>') || rule.startsWith('<');
     const digest = isPlain ? crypto().hash('sha256', Buffer.from(rule.slice(1), 'latin1'), 'hex') : rule.slice(1);
     if (!digestForm.test(digest)) return ruleErrors.badHash;
-    const others = this.passwords.filter((known) => known !== digest);
-    if (rule.startsWith('>') || rule.startsWith('#')) {
-      this.passwords = others.length < this.passwords.length ? this.passwords : [...others, digest];
-      this.needsNoPassword = false;
-      return undefined;
-    }
-    if (others.length === this.passwords.length) return ruleErrors.noSuchPassword;
-    this.passwords = others;
+    if (rule.startsWith('<') || rule.startsWith('!')) return this.passwords.delete(digest) ? undefined : ruleErrors.noSuchPassword;
+    this.passwords.add(digest);
+    this.needsNoPassword = false;
     return undefined;
   }
 }
 
 /** Returns the sets of rights of a user who has these of their own, and these roles. */
-function together(own: SelectorList, roles: readonly Role[]): SelectorList {
+function together(own: Selector[], roles: readonly Role[]): Selector[] {
   return roles.length === 0 ? own : [...own, ...roles.flatMap(({ selectors }) => selectors)];
 }
 
@@ -182,7 +182,7 @@ const userRules = new Map(Object.entries<(user: User, hasAllChannels: boolean) =
 
 function setPasswords(user: User, needsNone: boolean): void {
   user.needsNoPassword = needsNone;
-  user.passwords = [];
+  user.passwords.clear();
 }
 
 /** Returns a user that may do everything and needs no password. */

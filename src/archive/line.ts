@@ -9,8 +9,8 @@
  */
 import { wasAliveAt } from './heartbeat.ts';
 import {
-  type Heartbeat, parseSegment, type Segment, type SegmentHeader, segmentsFrom, type Slots, type Snapshot, type SnapshotHeader, type TermHeader,
-  termOfObject, timeText,
+  type Heartbeat, heartbeatName, parseSegment, type Segment, type SegmentHeader, segmentsFrom, type Slots,
+  type Snapshot, type SnapshotHeader, type TermHeader, termOfObject, timeText,
 } from './objects.ts';
 import { ArchiveError, type Entry, missingObject } from './store.ts';
 import type { Vault } from './vault.ts';
@@ -139,7 +139,10 @@ export class Line {
     }
     const { offset: uploadedTo = 0, wholeToMs = 0 } = term.heartbeat ?? {};
     if (next === undefined) {
-      if (atMs > point.atMs) covering(term, segments, point.offset, uploadedTo);
+      if (atMs > point.atMs) {
+        covering(term, segments, point.offset, uploadedTo);
+        if (segments.length + term.snapshots.length > 0) await this.#expectHeartbeat(point);
+      }
       await this.expectNothingLost();
       return { point };
     }
@@ -186,6 +189,16 @@ export class Line {
       }
     }
     return steps;
+  }
+
+  /**
+   * Throws if the heartbeat is lost, which alone tells that no later objects are. One may have come since the listing.
+   */
+  async #expectHeartbeat({ term, atMs }: Point): Promise<void> {
+    if (term.hasHeartbeats !== true || term.heartbeat !== undefined) return;
+    const name = heartbeatName(term.id);
+    if ((await this.#vault.list({ prefix: name })).length > 0) return;
+    throw new ArchiveError(`the object ${name} is missing, and perhaps the writes after ${timeText(atMs)}`);
   }
 
   /** Throws if a term in this range is lost, since it may have gone on from anywhere in the one before it. */

@@ -18,6 +18,10 @@ export interface Candidate {
   readonly hasTip: boolean;
   /** Whether it has served clients while the archive had writes that it lacks, or while another process was the owner. */
   readonly isForked?: boolean;
+  /**
+   * Whether its files were written in another directory or on another machine, and it has not followed the owner since.
+   */
+  readonly isCopy?: boolean;
 }
 
 export type Decision =
@@ -27,6 +31,12 @@ export type Decision =
 
 export function decideSuccession(me: Candidate, last: Term | undefined, tip: Point | undefined): Decision {
   if (last === undefined || last.isRelease === true) return { is: 'successor' };
+  const decision = decideByData(me, last, tip);
+  if (decision.is === 'refused' || me.isCopy !== true || tip === undefined || isPromotedOver(me, last)) return decision;
+  return refuse(`the data here is a copy of the files of ${last.server}, or they have moved`);
+}
+
+function decideByData(me: Candidate, last: Term, tip: Point | undefined): Decision {
   if (me.isForked === true) return refuse(forkedReason(last));
   const isOwn = me.ownTerms.includes(last.id);
   if (tip === undefined && (isOwn || me.origin !== 'term')) return { is: 'successor' };

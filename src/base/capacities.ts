@@ -61,6 +61,8 @@ export const shortElements = 32_768;
  * Commands that are executed together may have so many arguments before their keys are checked for compressed values.
  */
 export const unseenArgumentsMax = 256;
+/** Writers compress other values only once the shards have so much. */
+export const plainMarginBytes = 64 * 2 ** 20;
 /** The bytes that commands may copy at worst before their keys are looked up to know better. */
 export const unseenBytesMax = 16 * 2 ** 20;
 /** The free bytes that an effect log needs, since a door does not wait for the log thread. */
@@ -146,7 +148,7 @@ export const scriptReplyKeptBytes = 1024 * 1024;
 
 // Files.
 
-/** The size of each shard's log of effects that are not written yet. A shard waits when it is full. */
+/** The largest size of each shard's log of effects that are not written yet. A shard waits when it is full. */
 export const effectLogBytes = 64 * 1024 * 1024;
 /** Each shard's log for one snapshot. The walk through the keys fills half of it, and the rest is for writers. */
 export const snapshotLogBytes = 2 * 2 ** 20;

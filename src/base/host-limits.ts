@@ -6,6 +6,7 @@
 import { readFileSync } from 'node:fs';
 import { availableParallelism, totalmem } from 'node:os';
 import { performance } from 'node:perf_hooks';
+import { processResidentBytes } from './system-memory.ts';
 
 export interface HostLimits {
   /** The CPU time that may be used, in cores. A quota may make it a fraction. */
@@ -54,20 +55,33 @@ export function limitsWithin(machine: Pick<HostLimits, 'cores' | 'memoryBytes'>,
   };
 }
 
+/** Returns the limit of the process. `givenBytes` is the value of maxmemory-process. */
+export function processLimitBytes(givenBytes: number): number {
+  return givenBytes || hostLimits().memoryBytes;
+}
+
+/** Returns how much more memory this process can take now, also within `givenBytes` of maxmemory-process. */
+export function processRoomBytes(givenBytes: number): number {
+  return Math.min(availableMemoryBytes(), (givenBytes || Infinity) - processResidentBytes());
+}
+
 /** Returns how much more memory this process can take now, within its control groups and on the host. */
-export function availableMemoryBytes(read = readText): number {
-  const bytesOf = (path: string, field: string, unitBytes = 1): number | undefined => {
-    const digits = new RegExp(`^${field}:?\\s+(\\d+)`, 'm').exec(read(path))?.[1];
-    return digits === undefined ? undefined : Number(digits) * unitBytes;
-  };
-  const ownBytes = bytesOf('/proc/self/status', 'VmRSS', 1024) ?? process.resourceUsage().maxRSS * 1024;
+export function availableMemoryBytes(read = readText, countsSwap = false): number {
+  const ownBytes = bytesOf(read('/proc/self/status'), 'VmRSS', 1024) ?? process.resourceUsage().maxRSS * 1024;
   // The page cache counts for a group too, but gives way.
   const inGroups = memoryGroups(read).map(({ directory, limitBytes }) => {
-    const [anonymous = 0, shared = 0] = ['(?:anon|total_rss)', '(?:total_)?shmem']
-      .map((field) => bytesOf(`${directory}/memory.stat`, field));
-    return limitBytes - Math.max(ownBytes, anonymous + shared);
+    const stat = read(`${directory}/memory.stat`);
+    const fields = ['(?:anon|total_rss)', '(?:total_)?shmem', 'sock', 'pagetables'];
+    return limitBytes - Math.max(ownBytes, fields.reduce((sum, field) => sum + (bytesOf(stat, field) ?? 0), 0));
   });
-  return Math.min(bytesOf('/proc/meminfo', 'MemAvailable', 1024) ?? totalmem() - ownBytes, ...inGroups);
+  const host = read('/proc/meminfo');
+  const swapBytes = countsSwap ? bytesOf(host, 'SwapFree', 1024) ?? 0 : 0;
+  return Math.min((bytesOf(host, 'MemAvailable', 1024) ?? totalmem() - ownBytes) + swapBytes, ...inGroups);
+}
+
+function bytesOf(text: string, field: string, unitBytes = 1): number | undefined {
+  const digits = new RegExp(`^${field}:?\\s+(\\d+)`, 'm').exec(text)?.[1];
+  return digits === undefined ? undefined : Number(digits) * unitBytes;
 }
 
 /** Returns the number of threads that control groups and `ulimit -u` allow; Infinity without a limit. */

@@ -9,7 +9,10 @@ export type LogLevel = 'debug' | 'verbose' | 'notice' | 'warning';
 
 export type LogMethod = (message: string, details?: object) => void;
 
-/** `details` are structured-cloneable fields of the line; an Error goes under `error`. */
+/**
+ * `details` are structured-cloneable fields of the line; an Error goes under `error`, and a command's reply under
+ * `reply`. A message names a key as `key "name"`. By these forms `hide-user-data-from-log` finds what to hide.
+ */
 export type Logger = Readonly<Record<LogLevel, LogMethod>>;
 
 /** A line that is posted through a port of ServerLogger.portFor. */

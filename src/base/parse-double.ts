@@ -49,17 +49,8 @@ export function parseLenient(bytes: Uint8Array, offset: number, length: number):
   return text === '' ? 0 : parseText(text.replace(/^[ \t\n\v\f\r]+/, ''), true);
 }
 
-/** Reads a bound of a range, or what SORT compares: as parseLenient does, but a decimal number, and nothing before it. */
-export function parseDecimal(bytes: Uint8Array, offset: number, length: number): number {
-  const short = parseShort(bytes, offset, length);
-  if (!Number.isNaN(short)) return short;
-  const value = parseLenient(bytes, offset, length);
-  if (Number.isNaN(value) || length < 2) return value;
-  return /^([ \t\n\v\f\r]|[+-]?0x)/i.test(textOf(bytes, offset, Math.min(length, 3))) ? Number.NaN : value;
-}
-
 /** Returns the number if it is short and has no more than digits, a point and a sign, or is infinite; NaN otherwise. */
-function parseShort(bytes: Uint8Array, offset: number, length: number): number {
+export function parseShort(bytes: Uint8Array, offset: number, length: number): number {
   const end = offset + length;
   const sign = length > 0 ? bytes[offset]! : 0;
   let at = sign === MINUS || sign === PLUS ? offset + 1 : offset;

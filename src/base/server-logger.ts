@@ -28,12 +28,15 @@ export interface ServerLoggerOptions {
 const levelNumbers = { debug: 20, verbose: 25, notice: 30, warning: 40 } as const satisfies Record<LogLevel, number>;
 const levelNames = Object.keys(levelNumbers) as readonly LogLevel[];
 
+const redacted = '*redacted*';
+
 /** The main thread's logger. */
 export class ServerLogger implements Logger {
   readonly debug: LogMethod;
   readonly verbose: LogMethod;
   readonly notice: LogMethod;
   readonly warning: LogMethod;
+  hidesUserData = false;
   readonly #threads: ReturnType<typeof makePino>;
   readonly #drains = new Set<() => void>();
   readonly #file: LogAppender | undefined;
@@ -84,9 +87,27 @@ export class ServerLogger implements Logger {
     // Levels are checked against the common one, which changes at run time; a child would keep its own.
     const child = this.#threads.child({ thread }, { level: 'debug' });
     return makeLogger((level, message, details) => {
-      if (this.#threads.isLevelEnabled(level)) child[level](details, message);
+      if (!this.#threads.isLevelEnabled(level)) return;
+      if (this.hidesUserData) child[level](redactedDetails(details), withoutKeys(message));
+      else child[level](details, message);
     });
   }
+}
+
+function withoutKeys(text: string): string {
+  return text.replaceAll(/\bkey "(?:[^"\\]|\\.)*"/g, `key ${redacted}`);
+}
+
+/** A reply may quote any argument, and so may the message of an exception. Its stack frames stay. */
+function redactedDetails(details: { reply?: unknown; error?: unknown }): object {
+  const { reply, error } = details;
+  const frames = error instanceof Error ? (error.stack?.match(/\n +at .*/g) ?? []).join('') : undefined;
+  return {
+    ...details,
+    ...(reply !== undefined && { reply: redacted }),
+    ...(typeof error === 'string' && { error: withoutKeys(error) }),
+    ...(frames !== undefined && { error: Object.assign(new Error(redacted), { stack: redacted + frames }) }),
+  };
 }
 
 /** Whether log lines go to a person's terminal. */

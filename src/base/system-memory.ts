@@ -2,7 +2,7 @@
  * Advises the system about memory with `madvise`, and asks what is resident. Node can call that from version 26.9 on (`node:ffi`), and only
  * on Linux do the calls mean what is needed here. Elsewhere, memory that was used once stays with the process.
  */
-import { readFileSync } from 'node:fs';
+import { closeSync, openSync, readFileSync, readSync } from 'node:fs';
 import { type Ffi, linuxFfi } from './ffi.ts';
 import { collectSoon, noteGarbage } from './large-garbage.ts';
 
@@ -11,10 +11,11 @@ export type GiveBack = (buffer: SharedArrayBuffer, offset: number, bytes: number
 
 export type MemoryRange = Pick<Uint8Array, 'buffer' | 'byteOffset' | 'byteLength'>;
 
-/** The numbers of MADV_DONTNEED, MADV_HUGEPAGE and MADV_NOHUGEPAGE on Linux. */
+/** The numbers of MADV_DONTNEED, MADV_HUGEPAGE, MADV_NOHUGEPAGE and MADV_COLD on Linux. */
 const dontNeed = 4;
 const hugePage = 14;
 const noHugePage = 15;
+const cold = 20;
 
 /** A ring keeps this many bytes at its beginning, which ordinary work uses all the time. */
 const ringKeptBytes = 256 * 1024;
@@ -31,8 +32,7 @@ let isLoaded = false;
 
 /** Returns the function that gives memory back, or undefined where that is not possible. */
 export function memoryReturn(): GiveBack | undefined {
-  const known = systemPages();
-  return known === undefined ? undefined : (buffer, offset, bytes) => known.advise(buffer, offset, bytes, dontNeed);
+  return systemPages()?.giveBack;
 }
 
 /** Gives back all of a ring but its beginning, which has its header. Nobody may read or write the rest meanwhile, and it reads as zeros afterwards. */
@@ -40,7 +40,7 @@ export function shrinkRing(ring: MemoryRange, keptBytes = ringKeptBytes): void {
   const known = systemPages();
   if (known === undefined) return;
   const { offset, bytes } = known.wholePagesOf(ring, keptBytes);
-  if (bytes > 0) known.advise(ring.buffer, offset, bytes, dontNeed);
+  if (bytes > 0) known.giveBack(ring.buffer, offset, bytes);
 }
 
 /**
@@ -52,9 +52,22 @@ export function noteDroppedRings(bytes: number): void {
   else collectSoon();
 }
 
-/** Returns how much of the ranges is in memory, or 0 where the system does not tell. */
+/**
+ * Returns how much of the ranges is in memory, or 0 where the system does not tell. It does not call mincore(2), for
+ * which systemd's usual filter of system calls kills a process.
+ */
 export function residentBytesOf(ranges: readonly MemoryRange[]): number {
-  return ranges.reduce((sum, range) => sum + (systemPages()?.residentBytesOf(range) ?? 0), 0);
+  const known = systemPages();
+  if (known === undefined) return 0;
+  let pageMap: number | undefined;
+  try {
+    pageMap = openSync('/proc/self/pagemap', 'r');
+    return ranges.reduce((sum, range) => sum + known.residentBytesOf(pageMap!, range), 0);
+  } catch {
+    return 0;
+  } finally {
+    if (pageMap !== undefined) closeSync(pageMap);
+  }
 }
 
 /** Returns the resident memory of the process. Its peak stands in while no descriptor is left to read that with. */
@@ -69,7 +82,7 @@ export function processResidentBytes(): number {
 /** Returns the resident memory that maps files, which are Node and its libraries, or undefined where the system does not tell. */
 export function residentFileBytes(): number | undefined {
   try {
-    const kilobytes = /^RssFile:\s+(\d+)/m.exec(readFileSync('/proc/self/status', 'latin1'))?.[1];
+    const kilobytes = /^RssFile:\s+(\d+)/m.exec(readFileSync('/proc/self/status', 'utf8'))?.[1];
     return kilobytes === undefined ? undefined : Number(kilobytes) * 1024;
   } catch {
     return undefined;
@@ -126,16 +139,15 @@ type Pages = ReturnType<typeof openPages>;
 
 /** The functions have four arguments each, as ffi.ts explains. */
 function openPages(ffi: Ffi) {
-  const { madvise, mincore, getpagesize } = ffi.dlopen(null, {
+  const { madvise, getpagesize } = ffi.dlopen(null, {
     madvise: { arguments: ['pointer', 'uint64', 'int32', 'int32'], return: 'int32' },
-    mincore: { arguments: ['pointer', 'uint64', 'buffer', 'int32'], return: 'int32' },
     getpagesize: { arguments: ['int32', 'int32', 'int32', 'int32'], return: 'int32' },
   }).functions;
   // The types of Node's functions do not allow shared buffers.
   const addressOf = ffi.getRawPointer as unknown as (buffer: ArrayBufferLike) => bigint;
   const pageBytes = getpagesize(0, 0, 0, 0);
-  /** A byte for each page, whose lowest bit says whether it is resident. */
-  let states = Buffer.alloc(0);
+  /** Entries of the page map: 8 bytes for each page, whose highest bit says whether it is resident. */
+  const entries = Buffer.alloc(32 * 1024);
 
   /** Returns the pages that lie within a range from `from` on. Other things may be on its first and last page. */
   function wholePagesOf({ buffer, byteOffset, byteLength }: MemoryRange, from: number): { readonly offset: number; readonly bytes: number } {
@@ -144,17 +156,28 @@ function openPages(ffi: Ffi) {
     return { offset, bytes: Math.max(0, Math.floor((byteOffset + byteLength - offset) / pageBytes) * pageBytes) };
   }
 
+  const advise = (buffer: ArrayBufferLike, offset: number, bytes: number, advice: number): boolean =>
+    madvise(addressOf(buffer) + BigInt(offset), BigInt(bytes), advice, 0) === 0;
+
   return {
     wholePagesOf,
-    advise: (buffer: ArrayBufferLike, offset: number, bytes: number, advice: number): boolean =>
-      madvise(addressOf(buffer) + BigInt(offset), BigInt(bytes), advice, 0) === 0,
-    residentBytesOf(range: MemoryRange): number {
+    advise,
+    /**
+     * Linux frees no part of a huge page before it splits the page, which MADV_COLD does to those at a range's ends.
+     */
+    giveBack(this: void, buffer: ArrayBufferLike, offset: number, bytes: number): boolean {
+      advise(buffer, offset, bytes, cold);
+      return advise(buffer, offset, bytes, dontNeed);
+    },
+    residentBytesOf(pageMap: number, range: MemoryRange): number {
       const { offset, bytes } = wholePagesOf(range, 0);
-      const pageCount = bytes / pageBytes;
-      if (states.length < pageCount) states = Buffer.alloc(pageCount);
-      if (pageCount === 0 || mincore(addressOf(range.buffer) + BigInt(offset), BigInt(bytes), states, 0) !== 0) return 0;
+      const start = 8 * ((Number(addressOf(range.buffer)) + offset) / pageBytes);
+      const end = start + 8 * (bytes / pageBytes);
       let count = 0;
-      for (let page = 0; page < pageCount; page++) count += states[page]! & 1;
+      for (let position = start; position < end; position += entries.length) {
+        const length = readSync(pageMap, entries, 0, Math.min(entries.length, end - position), position);
+        for (let at = 7; at < length; at += 8) count += entries[at]! >> 7;
+      }
       return count * pageBytes;
     },
   };

@@ -6,9 +6,11 @@
  * Node must have been started with `--expose-gc`, as src/launch.sh does. Otherwise nothing happens.
  */
 import { constants, PerformanceObserver, type PerformanceEntry } from 'node:perf_hooks';
+import type { HeapSpaceInfo } from 'node:v8';
 import { v8 } from './lazy-modules.ts';
 
 const garbageBytesMin = 1024 * 1024;
+const usualRoomBytes = 2 * 1024 * 1024;
 
 let observer: PerformanceObserver | undefined;
 let isMarking = false;
@@ -17,8 +19,16 @@ let isMarking = false;
 export function collectYoungGarbage(): void {
   if (globalThis.gc === undefined) return;
   followMarking();
-  const young = v8().getHeapSpaceStatistics().find((space) => space.space_name === 'new_space');
-  if (young !== undefined && young.space_used_size >= garbageBytesMin) scavenge();
+  if ((youngSpace()?.space_used_size ?? 0) >= garbageBytesMin) scavenge();
+}
+
+/** Lets V8 shrink a room that has grown, which it does in a collection that follows a calm time. */
+export function shrinkYoungRoom(): void {
+  if (globalThis.gc !== undefined && (youngSpace()?.physical_space_size ?? 0) > usualRoomBytes) scavenge();
+}
+
+function youngSpace(): HeapSpaceInfo | undefined {
+  return v8().getHeapSpaceStatistics().find((space) => space.space_name === 'new_space');
 }
 
 /** Collects the young objects, unless V8 is marking old ones in the background: it would finish that in one pause. */

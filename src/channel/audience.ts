@@ -3,7 +3,7 @@
  * that have a client for it. Each door writes its own entries, under a sequence lock.
  *
  *   head    int32 words: the lock, sizes, the number of names of each topic, the doors of each interest; then a byte for each interest and door
- *   table   four words an entry: a value, an owner (0: empty), and 64 bits of the name's hash with its topic. It doubles as it fills. A name has an entry for
+ *   table   four words an entry: a value, an owner (0: empty), and 64 bits of the name's hash with its topic. It grows and shrinks. A name has an entry for
  *           each door, whose value is the number of its clients, and a name in the list has one more, whose value is its place there
  *   list    patterns and prefixes: topic (0: unused), length, hash, and the text, up to a multiple of four bytes
  *
@@ -11,6 +11,7 @@
  */
 import { audienceListBytesMax, audiencePlacesMax } from '../base/capacities.ts';
 import { MurmurHash64A } from '../base/murmur-hash64a.ts';
+import { shrinkRing } from '../base/system-memory.ts';
 import type { Layout } from './layout.ts';
 import { SequenceLock } from './sequence-lock.ts';
 
@@ -43,6 +44,7 @@ const placesMin = 1 << 6;
 const listOwner = doorsMax + 1;
 const listAt = (tableWord + audiencePlacesMax * entryWords) * 4;
 const listHeadBytes = 16;
+const releasedBytesMin = 64 * 1024;
 
 export class Audience {
   /** The doors of the clients that were counted last. */
@@ -111,6 +113,7 @@ export class Audience {
       const isKnown = this.#sum(hi, lo) > 0;
       if (wasKnown && !isKnown && isListed(topic)) this.#unlist(hi, lo);
       this.#words[namesWord + topic]! += Number(isKnown) - Number(wasKnown);
+      if (this.#words[growthWord]! > 0 && this.#words[entriesWord]! < this.#mask() / 8) this.#resize(-1);
     });
   }
 
@@ -179,7 +182,7 @@ export class Audience {
 
   #put(hi: number, lo: number, owner: number, value: number): void {
     const words = this.#words;
-    if (words[entriesWord]! > this.#mask() / 2 && this.#mask() < audiencePlacesMax - 1) this.#grow();
+    if (words[entriesWord]! > this.#mask() / 2 && this.#mask() < audiencePlacesMax - 1) this.#resize(1);
     const at = this.#find(hi, lo, owner);
     if (words[at + 1] === 0) {
       if (words[entriesWord] === this.#mask()) throw new Error('there is no room for another channel');
@@ -188,11 +191,13 @@ export class Audience {
     words.set([value, owner, hi, lo], at);
   }
 
-  #grow(): void {
+  /** Doubles or halves the table. */
+  #resize(change: 1 | -1): void {
     const words = this.#words;
     const entries = words.slice(tableWord, tableWord + (this.#mask() + 1) * entryWords);
     words.fill(0, tableWord, tableWord + entries.length);
-    words[growthWord]! += 1;
+    if (entries.byteLength > releasedBytesMin) shrinkRing(words.subarray(tableWord, tableWord + entries.length), 0);
+    words[growthWord]! += change;
     for (let at = 0; at < entries.length; at += entryWords) {
       if (entries[at + 1] !== 0) words.set(entries.subarray(at, at + entryWords), this.#find(entries[at + 2]!, entries[at + 3]!, entries[at + 1]!));
     }
@@ -249,6 +254,8 @@ export class Audience {
       this.#bytes.copyWithin(to, at, at + bytes);
       to += bytes;
     }
+    const freed = this.#bytes.subarray(to, listAt + words[listBytesWord]!);
+    if (freed.length > releasedBytesMin) shrinkRing(freed, 0);
     words[listBytesWord] = to - listAt;
     words[unusedBytesWord] = 0;
   }

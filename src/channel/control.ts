@@ -168,6 +168,9 @@ export const SlotMark = {
   trimmed: 4,
 } as const;
 
+/** Why this node or its primary needs the keys of a slot. The main thread writes it, in a cluster. */
+export const SlotClaim = { none: 0, owned: 1, imported: 2 } as const;
+
 /** What a script may do with keys of a slot that it was not called with; the door writes it, in a cluster. */
 export const SlotAccess = {
   all: 0,
@@ -220,6 +223,8 @@ export class Control {
   readonly leftoverSlots: Uint8Array;
   /** Holds 1 for each slot whose keys its shard is to delete (shard/slot-drop.ts). */
   readonly droppedSlots: Uint8Array;
+  /** Holds a SlotClaim for each slot. */
+  readonly slotClaims: Uint8Array;
   /** Holds a SlotAccess for each slot. */
   readonly slotAccess: Uint8Array;
   /** Holds 1 at a client's position while a key that it watches has been changed. Shards write it, for CLIENT LIST alone. */
@@ -294,6 +299,7 @@ export class Control {
     this.slotMarks = layout.bytes(SLOT_COUNT);
     this.leftoverSlots = layout.bytes(SLOT_COUNT);
     this.droppedSlots = layout.bytes(SLOT_COUNT);
+    this.slotClaims = layout.bytes(SLOT_COUNT);
     this.slotAccess = layout.bytes(SLOT_COUNT);
     this.brokenWatches = layout.bytes(clientCountMax);
     this.goneClients = layout.bytes(clientCountMax);
@@ -324,7 +330,7 @@ export class Control {
 
   /** Whether a write may lack room because of its database or its keys (`MemoryGuard.fullDatabase`). */
   get checksRoom(): boolean {
-    return this.databaseLimits.end !== 0 || this.settings[Setting.mayHaveCold] === 1;
+    return this.databaseLimits.end !== 0 || (this.memory.isLimited && this.settings[Setting.mayHaveCold] === 1);
   }
 
   /** Returns a database's own policy of eviction, or else maxmemory-policy. */

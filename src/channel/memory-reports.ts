@@ -1,6 +1,7 @@
 /** The shared state of maxmemory and of the databases' limits. eviction/limit.ts gives it meaning. */
 import { limitedDatabasesMax } from '../base/eviction-policy.ts';
 import type { Layout } from './layout.ts';
+import { ProcessMemory } from './process-memory.ts';
 
 export interface LimitState {
   /** A word for each shard, with its memory and its ways to free some. */
@@ -14,6 +15,7 @@ export class MemoryReports {
   readonly queuedUnits: Int32Array;
   /** Holds the uptime until which freeing is left to the worker that has not finished it. */
   readonly claimedUntilMs: Float64Array;
+  readonly process: ProcessMemory;
   /** The generation, above a bit that says whether there is any limit. */
   readonly #word: Int32Array;
   readonly #workerFrees: Int32Array;
@@ -22,6 +24,7 @@ export class MemoryReports {
   constructor(layout: Layout, shardCount: number) {
     this.queuedUnits = layout.words(1);
     this.claimedUntilMs = layout.floats(1);
+    this.process = new ProcessMemory(layout);
     this.#word = layout.words(1);
     this.#workerFrees = layout.words(1);
     this.#stateAt = layout.each(1 + limitedDatabasesMax, (ofLimit) => ({

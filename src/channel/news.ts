@@ -11,6 +11,7 @@
 import { newsKeptBytes } from '../base/capacities.ts';
 import { copyBytes } from '../base/copy-bytes.ts';
 import { integerLength, writeInteger } from '../base/decimal.ts';
+import { freeBuffer, freedRequestBytesMin } from '../base/spare-memory.ts';
 import { withRoom } from '../base/with-room.ts';
 
 export const NewsKind = {
@@ -109,9 +110,10 @@ export class NewsWriter {
     copyBytes(this.#bytes, at, key, offset, length);
   }
 
-  scriptCall(db: number, command: string): void {
-    const bytes = Buffer.from(command, 'latin1');
-    const at = this.#open(NewsKind.scriptCall | (db << 16), bytes.length, 0);
+  /** Adds an entry for monitors. */
+  text(kind: number, text: string, db = 0): void {
+    const bytes = Buffer.from(text, 'latin1');
+    const at = this.#open(kind | (db << 16), bytes.length, 0);
     copyBytes(this.#bytes, at, bytes, 0, bytes.length);
   }
 
@@ -160,6 +162,7 @@ export class NewsWriter {
     this.commonDoors = -1;
     this.takesFields = false;
     if (this.#bytes.length <= newsKeptBytes) return;
+    if (this.#bytes.length >= freedRequestBytesMin) freeBuffer(this.#bytes);
     this.#bytes = new Uint8Array(firstBytes);
     this.#words = new Int32Array(this.#bytes.buffer);
   }

@@ -18,7 +18,7 @@
  *
  * Run: consecutive commands of one client
  *   0  the client's position
- *   1  database | RESP version << 16 | RequestFlag bits << 20
+ *   1  database | RESP version << 16 | restrictedContext | RequestFlag bits << 20
  *   2  number of commands
  *   3  offset of its bytes among the argument bytes
  *   4  its number. A door numbers all runs in the order in which it has read them
@@ -179,7 +179,7 @@ export const replyWord = {
   body: 14,
 } as const;
 
-/** What accompanies a run with flag `big`. Both arrays lie in shared memory. `index`: id, slot, argc, pairs. */
+/** What accompanies a run with flag `big`. Both arrays lie in shared memory. `index`: id, slot, argc, bytes, pairs. */
 export interface BigRequest {
   readonly index: Int32Array;
   readonly bytes: Uint8Array;
@@ -187,16 +187,24 @@ export interface BigRequest {
   readonly suspended?: unknown;
 }
 
+/** This bit of a context says that the client's user may not do everything. It changes no command's way. */
+export const restrictedContext: number = 1 << 18;
+
 export function packContext(db: number, resp: 2 | 3, flags: number): number {
   return db | (resp << 16) | (flags << 20);
 }
 
 export const contextDb = (context: number): number => context & 0xffff;
-export const contextResp = (context: number): 2 | 3 => ((context >> 16) & 15) as 2 | 3;
+export const contextResp = (context: number): 2 | 3 => ((context >> 16) & 3) as 2 | 3;
 export const contextFlags = (context: number): number => context >>> 20;
 
 export const commandId = (head: number): number => head & 0xffff;
 export const commandArgc = (head: number): number => head >>> 16;
+
+/** This bit of a command's slot word says that its last argument is no argument, but its lines for MONITOR. */
+export const carriesLines = 1 << 24;
+/** Returns the number of such arguments. */
+export const linesArgc = (slot: number): number => slot >>> 24;
 
 /** Returns the index of the first command of the run at `run`. */
 export const firstCommandOf = (i32: Int32Array, run: number): number => run + runWord.shards + i32[run + runWord.shardCount]!;

@@ -21,6 +21,7 @@
  */
 import { assert } from '../base/assert.ts';
 import { firstCount } from '../base/head-start.ts';
+import { sparseMemory } from '../base/sparse-memory.ts';
 import { type MemoryRange, shrinkRing } from '../base/system-memory.ts';
 import { Sleep, sleep } from '../base/sleep.ts';
 
@@ -36,7 +37,7 @@ const viewsOfBuffers = new WeakMap<ArrayBufferLike, readonly [Int32Array, Uint8A
 export function ringMemory(capacities: readonly number[]): MemoryRange[] {
   assert(capacities.every((bytes) => bytes >= 4096 && (bytes & (bytes - 1)) === 0), 'a ring holds a power of two of bytes');
   const lengths = capacities.map((bytes) => dataWord * 4 + bytes);
-  const buffer = new SharedArrayBuffer(lengths.reduce((sum, bytes) => sum + bytes, 0));
+  const buffer = sparseMemory(lengths.reduce((sum, bytes) => sum + bytes, 0));
   let end = 0;
   const ranges = lengths.map((byteLength) => ({ buffer, byteOffset: (end += byteLength) - byteLength, byteLength }));
   const first = firstCount('ringGranule');

@@ -7,7 +7,7 @@
  *
  *   line 0            [0] the number of workers that take shards   [1] 1 once each shard is held for a worker of its own   [2] the number of indexers
  *   a line a worker   [0] signal   [1] 1 while it sleeps   [2] the shard of its step   float64 [2] since when that lasts, or 0   [3] the time of all its steps
- *                     [8] to [10] what it sleeps for (base/sleep.ts)
+ *                     [3] 1 while it has to read its mail   [8] to [10] what it sleeps for (base/sleep.ts)
  *   for each shard    float64 the time of all steps; then 1 if it has called for a worker; then its owner, plus `oneHold` for each hold
  *
  * Sleep is announced before the last look at the calls, and a call is published before the look at the announcements. So no wake-up is lost.
@@ -17,7 +17,7 @@ import { floatsOver, type Layout } from './layout.ts';
 
 const lineWords = 16;
 const [countWord, settledWord, indexersWord, restWord] = [0, 1, 2, 3];
-const Word = { signal: 0, sleeping: 1, shard: 2, sleep: 8 } as const;
+const Word = { signal: 0, sleeping: 1, shard: 2, mail: 3, sleep: 8 } as const;
 const [sinceFloat, busyFloat] = [2, 3];
 const oneHold = 256;
 const settleTriesMax = 500;
@@ -94,6 +94,16 @@ export class ShardOwners {
     return holds === 0 ? noOwner : holds % oneHold;
   }
 
+  /** The highest number of a worker that owns a shard, or `noOwner`. */
+  get highestOwner(): number {
+    return Math.max(...this.#holds.map((_, shard) => this.ownerOf(shard)));
+  }
+
+  /** The number of shards that have called for a worker, and are not in the step of one. */
+  get waitingCount(): number {
+    return this.#calls.filter((_, shard) => this.isCalling(shard) && !this.#isInStep(shard)).length;
+  }
+
   /** Holds a shard for its owner, which is returned. One without gets a worker between two steps, or the one whose step has begun last. */
   hold(shard: number): number {
     const { count } = this;
@@ -137,6 +147,21 @@ export class ShardOwners {
 
   isCalling(shard: number): boolean {
     return Atomics.load(this.#calls, shard) === 1;
+  }
+
+  /** Has a worker read a letter that concerns no shard. */
+  announceMail(worker: number): void {
+    Atomics.store(this.#i32, lineOf(worker) + Word.mail, 1);
+    this.wake(worker);
+  }
+
+  hasMail(worker: number): boolean {
+    return Atomics.load(this.#i32, lineOf(worker) + Word.mail) === 1;
+  }
+
+  /** Called by the worker before it reads its mail. */
+  takeMail(worker: number): void {
+    Atomics.store(this.#i32, lineOf(worker) + Word.mail, 0);
   }
 
   /** Returns whether the worker has slept. */
@@ -200,6 +225,11 @@ export class ShardOwners {
   /** Stands in for the first worker, which has not been started. Resolves when it would be woken. */
   async untilNeeded(): Promise<void> {
     await Atomics.waitAsync(this.#i32, lineOf(0) + Word.signal, this.#announceSleep(0)).value;
+  }
+
+  #isInStep(shard: number): boolean {
+    const owner = this.ownerOf(shard);
+    return owner !== noOwner && this.shardOf(owner) === shard && this.sinceMs(owner) !== 0;
   }
 
   /** Returns the signal that a wake-up will change. */

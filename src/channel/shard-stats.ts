@@ -7,6 +7,7 @@
  *   | per command: calls, usec, rejected, failed | per command: latency histogram | per database: mean time to live
  *   | a bit per command: whether it has been counted | per slot of the shard: usec, bytes in, bytes out
  */
+import { sparseMemory } from '../base/sparse-memory.ts';
 import { type Reason, reasonCount } from './reasons.ts';
 
 export const Counter = {
@@ -156,7 +157,7 @@ export class ShardStats {
   /** Creates the counters of a shard. `slotCount` is the number of slots that it owns; without any, slots cannot be counted. */
   static create(commandCount: number, databaseCount = 0, slotCount = 0): ShardStats {
     const words = firstDatabaseCount + commandCount * (perCommand + histogramBuckets) + databaseCount * (1 + perDatabase) + slotCount * perSlot;
-    const buffer = new SharedArrayBuffer((words + usedWordsOf(commandCount)) * 8);
+    const buffer = sparseMemory((words + usedWordsOf(commandCount)) * 8);
     return new ShardStats(buffer, commandCount, databaseCount);
   }
 

@@ -74,7 +74,7 @@ type ServerValues = AccessValues & Partial<Values<typeof serverArguments>>;
 export function serverOf(options: ServerValues, usualPassword: string | undefined): Endpoint {
   const { values, ...server } = locate(options);
   const given = { ...options, ...values };
-  const access = accessOf(given, usualPassword ?? (given.user === undefined ? undefined : ''));
+  const access = accessOf(given, usualPassword);
   const { address } = server;
   if (access.tls === undefined || !('host' in address) || isIP(address.host) !== 0) return { ...server, access };
   return { ...server, access: { ...access, tls: { ...access.tls, givenName: address.host } } };
@@ -86,10 +86,7 @@ export function wholeServerOf(
   options: ServerValues,
   environment: Environment,
 ): Pick<Endpoint, 'address' | 'access'> {
-  const usualPassword = environment['REDISCLI_AUTH'];
-  // Beside an address, --user without a password is no login, as for redis-cli.
-  const user = isUrl(options.SERVER ?? '') || (options.pass ?? usualPassword) !== undefined ? options.user : undefined;
-  const { address, access, db = 0 } = serverOf({ ...options, user }, usualPassword);
+  const { address, access, db = 0 } = serverOf(options, environment['REDISCLI_AUTH']);
   if (db !== 0 && (action === 'backup' || action === 'restore'))
     throw new UsageError(`${action} is for all databases: leave /${db} out of the URL`);
   return { address, access };
@@ -135,7 +132,7 @@ function accessOf(
   usualPassword: string | undefined,
 ): Access {
   if ((cert === undefined) !== (key === undefined)) throw new UsageError('--cert and --key belong together');
-  const password = pass ?? usualPassword;
+  const password = pass ?? usualPassword ?? (user === undefined ? undefined : '');
   return {
     ...(tls ? { tls: { insecure, certFile: cert, keyFile: key, caFile: cacert, serverName: sni || undefined } } : {}),
     ...(password === undefined ? {} : { login: { user, password } }),

@@ -8,6 +8,8 @@ export interface BusDriver {
   perform(output: Output): void;
   /** Called after each step, which may have shortened the time until the next tick. */
   followPace?(): void;
+  /** Returns why no node at this address may connect; undefined if one may. */
+  refusalOf?(ip: string): string | undefined;
   /** Returns the number of bytes that wait to be sent over a link. */
   waitingBytes(link: number): number;
   /** Called when nodes.conf could not be written, and other nodes may come to rely on what is not in it. */

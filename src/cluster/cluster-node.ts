@@ -269,10 +269,12 @@ export class ClusterNode {
   }
 
   /** Makes the node at an address join the cluster. `port` is its client port of the kind that the bus uses. */
-  meet(ip: string, port: number, busPort: number): void {
+  meet(ip: string, port: number, busPort: number): string | undefined {
+    const refusal = this.#bus.refusalOf?.(ip);
+    if (refusal !== undefined) return refusal;
     const ports = this.#settings.overTls ? { port: 0, tlsPort: port } : { port, tlsPort: 0 };
     this.#core.meet(this.#host.now(), { ip, ...ports, busPort });
-    this.#settle();
+    return void this.#settle();
   }
 
   forget(id: string): string | undefined {

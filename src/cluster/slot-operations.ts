@@ -5,6 +5,7 @@
 import { SLOT_COUNT } from '../base/crc16.ts';
 import * as clusterErrors from '../protocol/cluster-errors.ts';
 import { bumpEpoch } from './epoch-operations.ts';
+import { rangesInMoves } from './migration/moves.ts';
 import { isInRanges } from './migration/ranges.ts';
 import type { Range } from './migration/ranges.ts';
 import { isReplica } from './node-info.ts';
@@ -100,6 +101,7 @@ function choose(state: ClusterState, change: SlotChange, chosen: Set<number>, st
     const owned = state.owners.at(slot) !== NO_OWNER;
     if (change === 'delete' && !owned) return clusterErrors.slotUnassigned(slot);
     if (change === 'add' && owned) return clusterErrors.slotBusy(slot);
+    if (change === 'add' && isReceiving(state, slot)) return clusterErrors.slotImportInProgress;
     if (chosen.has(slot)) return clusterErrors.slotRepeated(slot);
     chosen.add(slot);
   }
@@ -142,10 +144,16 @@ function giveSlot(state: ClusterState, slot: number, id: string, keyCount: numbe
   if (owner === undefined) return clusterErrors.clusterUnknownNode(id);
   if (isReplica(owner)) return clusterErrors.targetNotPrimary;
   if (state.owners.at(slot) === state.myId && id !== state.myId && keyCount > 0) return clusterErrors.slotStillHasKeys(slot);
+  if (id === state.myId && isReceiving(state, slot)) return clusterErrors.slotImportInProgress;
   const migratingTo = keyCount === 0 ? without(state.migratingTo, slot) : state.migratingTo;
   const next = { ...state, owners: state.owners.with([slot], id), migratingTo };
   if (id !== state.myId || !state.importingFrom.has(slot)) return next;
   return { ...bumpEpoch(next), importingFrom: without(state.importingFrom, slot) };
+}
+
+/** Whether the keys of a slot here are a partial copy, which must not replace those of the source. */
+function isReceiving(state: ClusterState, slot: number): boolean {
+  return state.moves.size > 0 && isInRanges(rangesInMoves(state, 'receiving'), slot);
 }
 
 function without(marks: ReadonlyMap<number, string>, slot: number): ReadonlyMap<number, string> {

@@ -12,7 +12,6 @@ import {
 } from '../keyspace/entry.ts';
 import { expandedBytes } from '../keyspace/expanded-bytes.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
-import { RdbReader } from '../persistence/rdb/rdb-reader.ts';
 import { dumpValue } from '../persistence/rdb/value-codec.ts';
 import { emitBlessing } from './emit-blessing.ts';
 import { PartEmitter } from './part-emitter.ts';
@@ -72,7 +71,7 @@ function emitString(effects: Effects, db: number, { arena, compressed }: Keyspac
   effects.command(db, 'SET', expiry === 'none' ? 2 : 4);
   effects.bytes(arena.u8, keyOffset(arena, entry), keyLength(arena, entry));
   if (isCompressed(arena, entry)) {
-    const text = new RdbReader(compressed.read(entry), 1, compressed.plainBytes(entry) - 1).string();
+    const text = compressed.read(entry);
     effects.bytes(text, 0, text.length);
   } else {
     effects.bytes(arena.u8, valueOffset(arena, entry), valueLength(arena, entry));

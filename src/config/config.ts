@@ -39,6 +39,8 @@ export type ChangeHook = (values: ConfigValues) => void | Promise<void>;
  */
 export type PrepareHook = (values: ConfigValues, changed: ReadonlySet<OptionName>) => Promise<() => void>;
 
+const loneSecond = 'requirepass-second without requirepass would let everybody in: set requirepass, or empty both';
+
 export interface Setter {
   /** Whether the client is connected through the loopback interface or a unix socket. */
   readonly isLocal: boolean;
@@ -220,6 +222,11 @@ export class Config {
     return isSensitive(name);
   }
 
+  /** Returns the rows of the options that CONFIG GET finds. */
+  configInfo(patterns: readonly string[]): NamedOption[] {
+    return this.configGet(patterns).map(([name]) => findOption(name)!);
+  }
+
   /** Carries out CONFIG SET. Rejects with ConfigError; nothing has changed then. */
   async configSet(pairs: readonly (readonly [name: string, value: string])[], setter: Setter): Promise<void> {
     await this.exclusively(() => this.#set(pairs, setter));
@@ -321,6 +328,8 @@ export class Config {
     const proposed = { ...this.values, ...after } as ConfigValues;
     const opener = lacksBusProtection(proposed) ? [...changed].find((name) => name in openBusRefusals) : undefined;
     if (opener !== undefined) throw refusal(opener, new OptionError(openBusRefusals[opener]));
+    const isEmptied = changed.has('requirepass') && proposed.requirepass === '' && setter.setsUsers !== true;
+    if (isEmptied && proposed['requirepass-second'] !== '') throw refusal('requirepass', new OptionError(loneSecond));
     const commits: (() => void)[] = [];
     for (const { names, hook } of this.#prepareHooks) {
       const culprit = changes.find(({ found }) => changed.has(found.name) && names.includes(found.name));
@@ -427,12 +436,16 @@ function completeValues({ values: read, userLines, places }: ReadState): ConfigV
   const values = read as unknown as ConfigValues;
   if (places.has('cores')) for (const [name, count] of Object.entries(usualCounts(values.cores))) if (!places.has(name)) read[name] = count;
   if (!places.has('shards')) read['shards'] = Math.max(values.shards, shardsToHold(values.maxmemory));
+  if (!places.has('appendonly')) read['appendonly'] = values.group.length > 0 || values['sync-replication'] === 'yes';
   if (defaultUser !== undefined && opensWhatIsClosed(defaultUser, values.requirepass)) {
     throw fatal('the line lets everybody in, but requirepass is set: remove one of them', defaultUser.place);
   }
   if (userLines.length > 0 && values.aclfile !== '') {
     throw fatal(`${userLines[0]!.kind}s are described here and in an aclfile: use one or the other`, userLines[0]!.place);
   }
+  const isOpen = `${values.requirepass}${values['requirepass-file']}${values.aclfile}` === '' && defaultUser === undefined;
+  const second = (['requirepass-second', 'requirepass-second-file'] as const).find((name) => values[name] !== '');
+  if (isOpen && second !== undefined) throw fatal(loneSecond, places.get(second));
   if (lacksBusProtection(values)) throw fatal(openBusAtStart, places.get('cluster-bus-port-protected-mode'));
   const misfit = misfitOf(values['database-maxmemory'], values.databases);
   if (misfit !== undefined) throw fatal(`database-maxmemory: ${misfit}`);

@@ -21,6 +21,7 @@ export function yesNo(fallback: boolean, traits: Traits<boolean> = {}): Option<b
   return defineOption({
     fallback,
     domain: 'yes or no',
+    kind: { type: 'bool' },
     parse: ([word]) => parseYesNo(word!),
     format: (value) => (value ? 'yes' : 'no'),
   }, traits);
@@ -33,6 +34,7 @@ export function yesNoOr<const Name extends string>(
   return defineOption<boolean | Name>({
     fallback,
     domain: ['yes', 'no', ...names].join(', '),
+    kind: { type: 'enum', values: ['yes', 'no', ...names] },
     parse: ([word]) => names.find((name) => name === word!.toLowerCase()) ?? parseYesNo(word!),
     format: (value) => (typeof value === 'string' ? value : value ? 'yes' : 'no'),
   }, traits);
@@ -44,6 +46,7 @@ export function integer(
   return defineOption({
     fallback,
     domain: rangeText(min, max, String),
+    kind: { type: 'numeric', range: [min, max] },
     parse: ([word]) => within(parseInt64(word!), min, max),
     format: (value) => wholeText(value, max),
   }, traits);
@@ -54,6 +57,7 @@ export function memory(fallback: number, min: Bound, max: Bound, traits: Traits<
   return defineOption({
     fallback,
     domain: `memory, ${rangeText(min, max, (bytes) => memoryText(Number(bytes)))}`,
+    kind: { type: 'numeric', range: [min, max] },
     parse: ([word]) => {
       const bytes = parseMemorySize(word!);
       if (bytes === undefined) throw new OptionError('argument must be a memory value');
@@ -69,6 +73,7 @@ export function memoryOrNone(fallback: number, traits: Traits<number> = {}): Opt
   return defineOption({
     fallback,
     domain: 'memory, or -1',
+    kind: { type: 'numeric', range: [-1, int64Max] },
     parse: ([word]) => within(parseMemorySize(word!) ?? parseInt64(word!), -1, int64Max),
     format: (value) => wholeText(value, int64Max),
   }, traits);
@@ -83,6 +88,7 @@ export function memoryOrPercent(traits: Traits<MemoryOrPercent> = {}): Option<Me
   return defineOption<MemoryOrPercent>({
     fallback: { unit: 'bytes', amount: 0 },
     domain: 'memory, or 0% to 100%',
+    kind: { type: 'numeric', range: [-100, int64Max] },
     parse: ([word]) => {
       const bytes = parseMemorySize(word!);
       if (bytes !== undefined) return { unit: 'bytes', amount: within(bytes, -100, int64Max) };
@@ -102,6 +108,7 @@ export function octal(fallback: number, min: number, max: number, traits: Traits
   return defineOption({
     fallback,
     domain: `${min.toString(8)} to ${max.toString(8)}, octal`,
+    kind: { type: 'numeric', range: [min, max] },
     parse: ([word]) => {
       const digits = /^\s*([+-]?)([0-7]{0,20})$/.exec(word!);
       if (digits === null) throw new OptionError("argument couldn't be parsed as an octal number");
@@ -119,6 +126,7 @@ export function text(fallback: string, traits: Traits<string> = {}): Option<stri
   return defineOption({
     fallback,
     domain: 'text',
+    kind: { type: 'string' },
     parse: ([word]) => word!,
     format: (value) => value,
     fileText: quoteWord,
@@ -132,6 +140,7 @@ export function oneOf<const Name extends string>(
   return defineOption<Name>({
     fallback,
     domain: names.join(', '),
+    kind: { type: 'enum', values: names },
     parse: ([word]) => {
       const wanted = word!.toLowerCase();
       const name = names.find((candidate) => candidate.toLowerCase() === wanted);

@@ -11,6 +11,7 @@ export interface Option<Value> extends Required<Omit<Traits<Value>, ParsingTrait
   readonly variadic: boolean;
   /** The values that the option accepts, in the words of the manual, such as `0 to 65535`. */
   readonly domain: string;
+  readonly kind: OptionKind;
   /** The reason why setting the option changes nothing here, if that is so. */
   readonly unused: string | undefined;
   /** Returns `unused` if `value` asks for something that is not done. Mostly the default asks for nothing. */
@@ -24,6 +25,12 @@ export interface Option<Value> extends Required<Omit<Traits<Value>, ParsingTrait
   lineKey(words: readonly string[]): string;
 }
 
+/** The values that an option accepts, as CONFIG INFO tells them. */
+export type OptionKind =
+  | { readonly type: 'bool' | 'string' | 'special' }
+  | { readonly type: 'enum'; readonly values: readonly string[] }
+  | { readonly type: 'numeric'; readonly range: readonly (number | bigint)[] };
+
 type ParsingTrait = 'check' | 'takesBytes' | 'adjust';
 type WarningTrait = 'unused' | 'unusedValue' | 'idle' | 'defaultAsks';
 
@@ -33,6 +40,11 @@ export interface Traits<Value> {
   readonly immutable?: boolean;
   /** Whether a group keeps the value for all its members. All other options are a member's own. */
   readonly groupWide?: boolean;
+  /**
+   * Whether no value destroys data, changes a reply, or keeps a client out or lets one in. A group takes only such an
+   * option from the file of a single member.
+   */
+  readonly isHarmless?: boolean;
   /** Whether CONFIG SET needs enable-protected-configs to change the option. */
   readonly isProtected?: boolean;
   /** Whether the value must be kept out of the slow log and MONITOR. */
@@ -92,6 +104,7 @@ export class OptionError extends Error {
 interface Shape<Value> {
   readonly fallback: Value;
   readonly domain: string;
+  readonly kind?: OptionKind;
   readonly variadic?: boolean;
   readonly parse: (words: readonly string[], context: ParseContext<Value>) => Value;
   readonly format: (value: Value) => string;
@@ -109,10 +122,12 @@ export function defineOption<Value>(shape: Shape<Value>, traits: Traits<Value>):
   return {
     fallback,
     domain,
+    kind: shape.kind ?? { type: 'special' },
     variadic,
     aliases: traits.aliases ?? [],
     immutable: traits.immutable ?? false,
     groupWide: traits.groupWide ?? false,
+    isHarmless: traits.isHarmless ?? false,
     isProtected: traits.isProtected ?? false,
     sensitive: traits.sensitive ?? false,
     hidden: traits.hidden ?? false,

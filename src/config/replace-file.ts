@@ -13,7 +13,7 @@ export async function replaceFile(linkOrPath: string, contentOf: () => Uint8Arra
     if (error.code !== 'ENOENT') throw error;
   });
   const path = present === undefined ? linkOrPath : await fileSystem().realpath(linkOrPath);
-  const options = { temporary: `${path}.${process.pid}.tmp`, mode: (present?.mode ?? 0o644) & 0o777 };
+  const options = { temporary: `${path}.${process.pid}.tmp`, mode: (present?.mode ?? 0o600) & 0o777 };
   for (let writes = 0; writes < writesMax; writes++) {
     const content = contentOf();
     await replaceDurably(path, content, options);

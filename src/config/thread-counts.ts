@@ -12,6 +12,7 @@ const coresForDoors = 4;
 const usualShardsMax = 32;
 /** The bytes of data for which there is a shard. A shard holds 16 GiB, which leaves room for free blocks and for uneven shares. */
 const shardBytes = 12 * 2 ** 30;
+const shardBytesMax = 16 * 2 ** 30;
 /** The memory that it takes to use one more core. A door and a worker have 50 MB of their own, 90 MB under load, and leave the rest to the data. */
 const memoryBytesPerCore = 256 * 2 ** 20;
 /** The same for address space, of which a thread reserves about 500 MB. */
@@ -34,10 +35,14 @@ export function usualDoors({ cores }: Host): number {
   return cores < coresForDoors ? 1 : Math.min(threadCountMax, cores);
 }
 
-/** Returns the default of shards. */
-export function usualShards({ cores, memoryBytes }: Host): number {
-  if (cores < coresForDoors) return Math.max(1, cores - 1);
-  return Math.min(threadCountMax, cores, Math.max(usualShardsMax, Math.ceil(memoryBytes / shardBytes)));
+/** Returns the default of shards. Tests ignore the memory, so that they have the same servers on all small hosts. */
+export function usualShards(
+  { cores, memoryBytes }: Host, ignoresMemory = process.env['TESSERA_SHARDS_BY_CORES'] === 'yes',
+): number {
+  const forCores = cores < coresForDoors ? cores - 1 : Math.min(cores, usualShardsMax);
+  // A single shard has no uneven share to leave room for.
+  const forMemory = ignoresMemory || memoryBytes <= shardBytesMax ? 1 : Math.ceil(memoryBytes / shardBytes);
+  return Math.min(threadCountMax, Math.max(forCores, forMemory));
 }
 
 /** Returns how many shards it takes to hold `maxmemory` bytes, as far as the host has those. */

@@ -27,7 +27,7 @@ export interface CommonParts {
   readonly resume: (session: Session) => void;
   /** These are the methods of Deliveries. */
   readonly inOrder: InOrder;
-  readonly push: (session: Session, bytes: Uint8Array) => void;
+  readonly push: (session: Session, bytes: Uint8Array, number?: number) => void;
   readonly close: (session: Session) => void;
   /** Does something for a client of which a defect may end only the client. */
   readonly attempt: (session: Session, action: (session: Session) => void) => void;

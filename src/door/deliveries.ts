@@ -7,6 +7,8 @@
  * (channel/position.ts). So a cache never sees a write before it has been told of an earlier one.
  */
 import { assert, assertsAll } from '../base/assert.ts';
+import { slabBytes } from '../base/capacities.ts';
+import { freeBuffer } from '../base/spare-memory.ts';
 import { BlockedReply } from '../channel/blocked-reply.ts';
 import { NewsReader } from '../channel/news.ts';
 import { rankOfStep } from '../channel/position.ts';
@@ -81,11 +83,11 @@ export class Deliveries {
     return true;
   }
 
-  /** Sends a listener the first `length` of these bytes. */
-  push(session: Session, bytes: Uint8Array, length = bytes.length): void {
+  /** Sends a listener the first `length` of these bytes. A message for many clients has a number. */
+  push(session: Session, bytes: Uint8Array, length = bytes.length, number = 0): void {
     if (assertsAll) assert(this.#isAtEntry, 'all that a listener is sent is an entry of the list');
     try {
-      session.replies.push(bytes, length);
+      session.replies.push(bytes, length, number);
       this.#parts.agenda.resume(session);
     } catch (error) {
       this.#parts.onDefect(session, error);
@@ -319,7 +321,9 @@ export class Deliveries {
       this.#news.isVoid = verdict === Verdict.void;
       this.#news.connection = connection;
       this.#news.start(words, bytes, offset, length);
-      return services.node.tell(this.#news);
+      services.node.tell(this.#news);
+      // A large message has its memory to itself, which the readers would keep until the next message.
+      return length > slabBytes * 16 ? freeBuffer(bytes) : undefined;
     }
     const session = sessions.at(connection);
     // Rare: a blocked client has to send its command again.

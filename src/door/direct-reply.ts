@@ -35,6 +35,7 @@ export class DirectReply implements ReplySink {
   /** Begins a reply. `deliver` or `drop` has to follow before anything else uses the output. */
   begin(output: Output): void {
     const writer = this.#writer;
+    output.endRun();
     const start = output.collectedBytes;
     this.#pool = output.pool;
     this.#chunk = start > startMax ? output.pool.take(smallBytes) : undefined;

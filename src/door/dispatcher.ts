@@ -37,6 +37,7 @@ import type { Router } from './route.ts';
 import type { Send } from './send.ts';
 import { presencePolicy, SlotAnswer, slotErrorText } from './slot-decision.ts';
 import type { Throttle } from './throttle.ts';
+import { releaseHeld, toHeld } from './shards/big-request.ts';
 import { addConditions } from './transactions/exec-conditions.ts';
 import type { ExecRequest } from './transactions/exec-request.ts';
 import type { LoneTransaction } from './transactions/lone-transaction.ts';
@@ -138,6 +139,7 @@ export class Dispatcher {
     this.#begin(session);
     this.#execute(session, held);
     this.#send.closeRun();
+    releaseHeld(held);
   }
 
   /** Executes a step of a transaction that has the door to itself. */
@@ -442,7 +444,7 @@ export class Dispatcher {
     this.#send.closeRun();
     this.#checks.dropClient(session);
     this.#parts.agenda.plan();
-    this.#parts.waiting.begin(session, reason, request.copy());
+    this.#parts.waiting.begin(session, reason, toHeld(request));
     // The next turn begins the roll call.
     if (reason === Wait.doors) this.#parts.control.wakeDoor(this.#parts.links.door);
   }

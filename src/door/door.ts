@@ -36,7 +36,7 @@ import { Refusals } from './refusals.ts';
 import { type ArrivalTimes, RequestTimer } from './request-timer.ts';
 import { type DoorSockets, RollCall } from './roll-call.ts';
 import { Router } from './route.ts';
-import { Send } from './send.ts';
+import { isLarge, Send } from './send.ts';
 import type { ColdReads } from './shards/cold-reads.ts';
 import type { NodeView } from './threads/node-view.ts';
 import { Throttle } from './throttle.ts';
@@ -127,15 +127,16 @@ export class Door {
       whenOver(Wait.locks)();
     }, onStricter);
     const waiting = this.waiting = new Waiting({
-      admits: (shards, bytesMax = Infinity) =>
-        links.batches.admits(shards) && links.batches.writes.admits(shards[0]!, bytesMax),
+      admits: (shards, bytesMax = Infinity, held) =>
+        links.batches.admits(shards) && links.batches.writes.admits(shards[0]!, bytesMax) &&
+        (held === undefined || !isLarge(held) || links.hasWorkerFor(shards[0]!)),
       isReadingFor: (position) => Atomics.load(control.pendingReads, position) > 0,
     }, attempt, this.#goOn);
     const common: CommonParts = {
       clock, control, stats, services, refusals: this.refusals, links, send, sessions, waiting, agenda: this.#agenda, attempt,
       resume: (session) => this.resume(session),
       inOrder: (step) => deliveries.inOrder(step),
-      push: (session, bytes) => deliveries.push(session, bytes),
+      push: (session, bytes, number) => deliveries.push(session, bytes, bytes.length, number),
       close: (session) => this.closeNow(session),
       onDefect: (session, error) => defects.ofReply(session, error),
     };

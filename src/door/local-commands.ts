@@ -8,7 +8,7 @@ import { copyOf } from '../base/copy-bytes.ts';
 import { Setting } from '../channel/control.ts';
 import { Counter } from '../channel/shard-stats.ts';
 import { type AnyDoorCall, DoorCall } from '../commands/call/door-call.ts';
-import { CommandFlag, type DoorCommand, isForAnyDoor } from '../commands/table/command.ts';
+import { CommandFlag, type DoorCommand, isForAnyDoor, type ShardCommand } from '../commands/table/command.ts';
 import { flagsOf, fullNames, rows, topLevelCount } from '../commands/table/table.ts';
 import { BufferSink } from '../protocol/buffer-sink.ts';
 import { defect } from '../protocol/defect-errors.ts';
@@ -168,7 +168,9 @@ export class LocalCommands {
   #executeRow(call: AnyDoorCall): Promise<void> | void {
     const hasItsNode = isForAnyDoorOf[call.id] || call.server === this.#parts.services.wholeNode;
     assert(hasItsNode, 'a command about the node is executed by the main thread');
-    return (rows[call.id] as DoorCommand).execute(call as DoorCall);
+    const row = rows[call.id] as DoorCommand | ShardCommand;
+    if ('acrossNodes' in row) return row.acrossNodes!(call as DoorCall);
+    return (row as DoorCommand).execute(call as DoorCall);
   }
 
   /**

@@ -1,10 +1,13 @@
 /**
  * Clients that see what all others execute (MONITOR). Commands of operators are not shown, and neither are secrets.
  *
- * A client's door writes the lines, and has a shard publish them, right before the command if that is the shard's. So they have their place in
- * the sequence, and reach the monitors of all doors in the order of execution.
+ * A client's door writes the lines. A command for the shards carries its own, which are published when it is executed
+ * (commands/call/monitor-lines.ts). So they have their place in the sequence, and reach the monitors of all doors in
+ * the order of execution.
  */
+import { messageNumber } from '../base/message-number.ts';
 import { Interest } from '../channel/audience.ts';
+import { carriesLines } from '../channel/records.ts';
 import type { AnyDoorCall } from '../commands/call/door-call.ts';
 import { CommandFlag } from '../commands/table/row-facts.ts';
 import { execId, flagsOf, fullNames } from '../commands/table/table.ts';
@@ -13,7 +16,6 @@ import { latin1 } from '../protocol/ascii.ts';
 import { quotedText } from '../protocol/quoted-text.ts';
 import { Request } from '../protocol/request.ts';
 import type { Session } from './clients/session.ts';
-import { Wait } from './clients/wait.ts';
 import type { CommonParts } from './common-parts.ts';
 import { conditionId } from './transactions/exec-conditions.ts';
 
@@ -45,14 +47,14 @@ export class Monitors {
     this.#noteInterest();
   }
 
-  /** Shows a command that is about to be sent to a shard. Returns what its client has to wait for first, or `Wait.nothing`. */
-  note(session: Session, request: Request, shard: number): Wait {
-    if (session.modes.isShown) return Wait.nothing;
+  /** Returns what is `sent` to the shards for a request, with its lines. */
+  withLines(session: Session, request: Request, sent: Request): Request {
     const { id, argc } = request;
     const lines = id === execId ? this.#linesOfTransaction(session, request) : this.#line(session, session.modes.db, id, Array.from({ length: argc }, (_, i) => request.text(i)));
-    const wait = lines === '' ? Wait.nothing : this.#parts.send.beside(publishing(lines), shard);
-    session.modes.isShown = wait === Wait.nothing;
-    return wait;
+    if (lines === '') return sent;
+    const longer = sent.withArgument(Buffer.from(lines, 'latin1'));
+    longer.slot |= carriesLines;
+    return longer;
   }
 
   /** Shows a command that the door has executed. */
@@ -80,7 +82,8 @@ export class Monitors {
   }
 
   deliver(lines: Uint8Array): void {
-    for (const client of this.#clients) this.#parts.push(client, lines);
+    const number = messageNumber(this.#clients.size, lines.length);
+    for (const client of this.#clients) this.#parts.push(client, lines, number);
   }
 
   #noteInterest(): void {

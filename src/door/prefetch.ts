@@ -8,7 +8,7 @@
 import { prefetchedBytesMax } from '../base/capacities.ts';
 import { contextDb } from '../channel/records.ts';
 import { leavesValues } from '../commands/table/command.ts';
-import { arityOf, execId, flagsOf, lookupForClient, Place, placeOf } from '../commands/table/table.ts';
+import { arityOf, execId, flagsOf, hasExtraWord, lookupForClient, Place, placeOf } from '../commands/table/table.ts';
 import type { RequestLimits } from '../protocol/request-limits.ts';
 import { ParseStatus, RequestParser } from '../protocol/request-parser.ts';
 import type { Session } from './clients/session.ts';
@@ -62,7 +62,8 @@ export class Prefetch {
     const { links } = this.#parts;
     const id = lookupForClient(request.bytes, request.offset(0), request.length(0));
     if (id < 0 || id === execId || placeOf[id] !== Place.shard || (flagsOf[id]! & leavesValues) !== 0) return false;
-    if (arityOf[id]! > 0 ? request.argc !== arityOf[id] : request.argc < -arityOf[id]!) return false;
+    const hasArity = arityOf[id]! > 0 ? request.argc === arityOf[id] : request.argc >= -arityOf[id]!;
+    if (!hasArity && !hasExtraWord(id, request)) return false;
     request.id = id;
     this.#homes.find(request, links.count);
     request.slot = this.#homes.slot;

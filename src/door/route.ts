@@ -218,12 +218,15 @@ export class Router {
   }
 
   #queue(session: Session, request: Request, sent: Request, shards: readonly number[], flags: number): Wait {
-    if (session.modes.isMonitored) {
-      // The line for monitors has to be in the batch that will take the command.
-      if (shards.length > 1 && session.replies.batch !== undefined) return Wait.replies;
-      const wait = this.#monitors.note(session, request, shards[0]!);
-      if (wait !== Wait.nothing) return wait;
-    }
+    if (!session.modes.isMonitored || session.modes.isShown) return this.#sendOn(request, sent, shards, flags);
+    // A command that is put off is executed again, and would be shown again.
+    const shown = this.#monitors.withLines(session, request, sent);
+    const wait = this.#sendOn(request, shown, shards, flags & ~RequestFlag.long);
+    session.modes.isShown = wait === Wait.nothing;
+    return wait;
+  }
+
+  #sendOn(request: Request, sent: Request, shards: readonly number[], flags: number): Wait {
     const isApart = flags !== 0 || sent !== request || shards.length > 1 || request.id === execId;
     return isApart ? this.#send.apart(sent, shards, flags) : this.#send.toShard(sent, shards[0]!);
   }

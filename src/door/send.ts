@@ -117,12 +117,10 @@ export class Send {
     return this.#reserve(this.#alone(request, shards, traits, this.#context | (flags << 20)), shards[0]!);
   }
 
-  /** Sends a command of the door's own among those of the client, who gets no reply to it. */
-  beside(request: Request, shard: number): Wait {
-    return this.#uncounted(this.#alone(request, [shard], traitsOf(request), ownContext));
-  }
-
-  /** Sends such a command in a batch of its own, for which only later messages wait. Returns false if no shard can take it now. */
+  /**
+   * Sends a command of the door's own in a batch of its own, for which only later messages wait. Returns false if no
+   * shard can take it now.
+   */
   notice(session: Session, request: Request): boolean {
     const shard = isLarge(request) ? -1 : this.links.freeShard(session.index);
     if (shard >= 0) this.unasked(session, request, [shard], true);
@@ -244,15 +242,22 @@ export class Send {
     const session = this.#session!;
     this.closeRun();
     if (session.replies.batch !== undefined) return Wait.replies;
+    if (!this.links.hasWorkerFor(shards[0]!)) return this.#awaitRoom([...shards]);
     const wait = this.#openRun(request, shards[0]!, shards.length > 1 ? shards : undefined, writesOf[request.id]! | Trait.slow, context | (RequestFlag.big << 20));
     if (wait !== Wait.nothing) return wait;
-    const big = toBigRequest(request, session.connection.input);
-    this.#batch!.lent = big.bytes.buffer as SharedArrayBuffer;
+    const big = this.#batch!.lent = toBigRequest(request);
     this.links.postBig(shards[0]!, big);
     this.endPipeline();
     session.replies.commands++;
     session.commandCount++;
     return wait;
+  }
+
+  #awaitRoom(shards: number[]): Wait {
+    const { wait } = this.#session!;
+    wait.room = shards;
+    wait.othersBytesMax = undefined;
+    return Wait.room;
   }
 
   /** Opens a run for a command with these Trait bits. `shards` are all of its shards if it has several. */
@@ -268,9 +273,7 @@ export class Send {
       return Wait.replies;
     }
     if (!(shards === undefined ? this.#batches.hasRoom(shard) : this.#batches.admits(shards))) {
-      session.wait.room = shards === undefined ? [shard] : [...shards];
-      session.wait.othersBytesMax = undefined;
-      return Wait.room;
+      return this.#awaitRoom(shards === undefined ? [shard] : [...shards]);
     }
     if (replies.batch === undefined) this.#join(session, this.#choose(shard, shards, traits, awaited), shard);
     this.#batch = replies.batch;
@@ -315,11 +318,10 @@ export class Send {
 
   /** Returns the batch for a client's first command. */
   #choose(shard: number, shards: readonly number[] | undefined, traits: number, awaited: number): Batch {
-    const { who, modes } = this.#session!;
+    const { who } = this.#session!;
     const { links } = this;
     const isBusy = this.#isBusy(shard, shards);
-    // What MONITOR shows is sent before each command, so the batch has to take slow commands behind it.
-    const mayShare = shards === undefined && (traits & Trait.slow) === 0 && !who.isInternal && !modes.isMonitored;
+    const mayShare = shards === undefined && (traits & Trait.slow) === 0 && !who.isInternal;
     if (mayShare && !isBusy) return links.sharedBatch(awaited);
     const batch = links.privateBatch();
     if (isBusy) batch.onlyShard = shards === undefined ? shard : noShard;

@@ -27,8 +27,7 @@ export function queueSuspended(links: ShardLinks, session: Session, request: Req
     batch.addRun(first, 0, part.traits);
     if (session.listens) batches.addListener(batch, first, number);
 
-    const big = toBigRequest(request, session.connection.input);
-    batch.lent = big.bytes.buffer as SharedArrayBuffer;
+    const big = (batch.lent = toBigRequest(request));
     links.postBig(first, { ...big, suspended });
     batches.enqueueFirst(batch, place);
   });

@@ -261,6 +261,8 @@ export class Turn {
     else if (session.wait.reason === Wait.disk && this.#parts.waiting.isOver(session)) this.#parts.waiting.end(session);
     else if (session.wait.keys !== undefined) this.#goOnBlocked(session);
     this.#write(session);
+    const isSentMuch = session.replies.areLarge || session.replies.hasHadItsTurn;
+    if (isSentMuch && this.#parts.services.outputLimitReached(session)) return this.#parts.close(session);
     session.replies.beginTurn();
     if (session.replies.areLarge || session.replies.isPaced) this.#pace(session);
     this.#retry(session);

@@ -1,13 +1,15 @@
 /**
- * Keeps reads within the margin. A read neither waits nor is refused, and there may be no way to free memory for it.
- * So a cold value is only lent to it: at its end the value stays in memory if it fits, and is dropped otherwise.
+ * Keeps reads under exclusive locks from taking memory. A read neither waits nor is refused, and there may be no way to
+ * free memory for it. So a cold value is only lent to it. At its end the value stays plain if it fits, and if it is
+ * from the disk or is read again and again. Otherwise it is dropped.
  *
  * Between `begin` and `end` the shards stay locked, and nothing compacts them or frees memory for a limit.
  */
 import { assert } from '../base/assert.ts';
 import { freedBlocksPerStep } from '../base/capacities.ts';
 import type { ColdOriginal } from '../keyspace/cold-originals.ts';
-import { isCold, keyLength, keyOffset } from '../keyspace/entry.ts';
+import { readsOfUse } from '../keyspace/compressed-values.ts';
+import { inUseFlag, isCold, isCompressed, keyLength, keyOffset } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { unnoticed } from '../persistence/cold-values.ts';
 import type { Limits } from './limits.ts';
@@ -37,13 +39,18 @@ export class ColdLoans {
   }
 
   #settle(held: readonly Keyspace[], keyspace: Keyspace, { db, slot, entry }: ColdOriginal, hasChanged: boolean): void {
-    const { arena, unlinked } = keyspace;
-    const exceeded = hasChanged ? [] : this.#limits.of(db).filter((limit) => !limit.hasRoomForRead(held));
+    const { arena, compressed, unlinked } = keyspace;
+    const isWanted = !isCompressed(arena, entry) || compressed.quickReads(entry) >= readsOfUse;
+    const exceeded = isWanted && !hasChanged ? this.#limits.of(db).filter((limit) => !limit.hasRoomForRead(held)) : [];
     const warm = keyspace.find(db, slot, arena.u8, keyOffset(arena, entry), keyLength(arena, entry));
-    if (warm === 0 || exceeded.length === 0) return unnoticed(db, () => keyspace.discard(entry));
-    // Rare: a cold value that has been read does not fit into memory.
+    if (warm === 0 || hasChanged || (isWanted && exceeded.length === 0)) {
+      if (warm !== 0) arena.i32[warm * 2 + 2]! |= inUseFlag;
+      return unnoticed(db, () => keyspace.discard(entry));
+    }
     assert(isCold(arena, entry) && !isCold(arena, warm), 'a lent value is in memory until its read ends');
     for (const limit of exceeded) limit.wantRoom(keyspace.entryBytes(warm));
+    if (isWanted && isCompressed(arena, entry)) compressed.noteRead(entry, false);
+    if (isCompressed(arena, entry)) compressed.addTo('decompressions', -1);
     const { pendingCount } = unlinked;
     unnoticed(db, () => keyspace.install(db, slot, warm, entry));
     // A large collection has become the first of its database's unlinked values.

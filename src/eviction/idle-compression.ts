@@ -1,106 +1,263 @@
 /**
- * Compresses the values of a shard that have been idle for value-compression-idle. Samples would miss some for long, so a worker walks through
- * all keys, a little at a time, and then pauses. Its place is in the arena, and any worker can go on from there.
+ * Finds the keys of a shard that are not in use, compresses their values, and gives them prefixes. Samples would miss
+ * some for long, so a hand goes round all keys, like that of a clock. Where it points, values have had the longest time
+ * to pile up. So whoever moves it looks at some keys, and goes on for as long as that pays:
+ *
+ * - A worker takes a turn every few seconds, for the values that have been idle for value-compression-idle.
+ * - A thread that has made a large shard grow compresses newer values too. So a load, or a rewrite of all keys, needs
+ *   little more memory than its result. It leaves those that were needed again soon after that happened to them.
+ *
+ *   root words 192 to 211, as float64    State
  */
+import { plainMarginBytes } from '../base/capacities.ts';
 import { endlessStep, type Step } from '../base/step.ts';
 import { type Control, Setting } from '../channel/control.ts';
-import { idleMinutes, idleSeconds } from '../keyspace/access-clock.ts';
-import type { SweepPlace } from '../keyspace/compressed-values.ts';
-import { accessClock } from '../keyspace/entry.ts';
+import { isInUse } from '../commands/call/clock-after-use.ts';
+import { prefixFor } from '../keyspace/common-prefix.ts';
+import { smallBytesMax } from '../keyspace/compressed-values.ts';
+import { accessClock, inUseFlag } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
-import { type CompressionMode, compressValue, mayCompress } from '../persistence/compress-value.ts';
+import {
+  compressedBytesMin,
+  type CompressionMode,
+  compressNodes,
+  compressValue,
+  mayCompress,
+  mayCompressNodes,
+  shortenKey,
+} from '../persistence/compress-value.ts';
 import { AddressList } from '../structures/address-list.ts';
+import { prefixLength } from '../structures/key-prefixes.ts';
 import { scanEnd } from '../structures/scan-end.ts';
 import { touchRecords } from '../structures/touch-records.ts';
 
-/** The pause is a quarter of the idle time, at least a second, and so long for each key of the node that walks take about 1% of a core. */
-const [pauseShare, pauseMsMin, pauseMsPerKey] = [0.25, 1000, 0.01];
+const stateWord = 192;
+const State = {
+  /** Where the hand is; within a list or a stream also the hash of its key and the position of its next node. */
+  db: 0,
+  slot: 1,
+  position: 2,
+  hash: 3,
+  inValue: 4,
+  /** The keys that the running turn may still look at, and when the last one ended. */
+  turnKeys: 5,
+  turnEndMs: 6,
+  /** The keys that turns have seen since one had a value to compress, now or later, and the shard's memory since. */
+  quietKeys: 7,
+  quietBytes: 8,
+  end: 9,
+} as const;
 
-export function compressionModeOf({ settings }: Control): CompressionMode {
-  return { usesDictionary: settings[Setting.compressionDictionary] === 1, isForced: settings[Setting.allCold] === 1 };
-}
+/** Turns come twice in the idle time. Those of all shards look at so many keys for each millisecond, in 0.5% of it. */
+const [pauseShare, pauseMsMin, keysPerMs] = [0.5, 1000, 50];
+/** A turn may look at so many more keys for each value that it compresses. */
+const keysPerGain = 128;
+/** A shard that seems unchanged since a whole round without work is left alone for so long. */
+const quietMs = 600_000;
+/** A writer looks at keys with this share of the bytes that it has added, and goes on while they shrink by a sixth. */
+const [probedShare, bytesPerSaved] = [1 / 8, 6];
+/** No key counts as larger there, since it takes no longer to look at. */
+const probedKeyBytesMax = 256;
+/** A writer stops when it has saved so much of what it has added. */
+const paidShareMax = 2;
+/** A prefix has to be this share of its key's memory; more for a writer, which only keeps the peak low. */
+const [prefixShareMin, paidPrefixShareMin] = [1 / 20, 1 / 5];
 
-/** Returns for how long a key has not been used at least. Under an LFU policy its clock has only the minute. */
-export function idleSecondsOf(control: Control, db: number, clock: number, nowMs: number): number {
-  return control.countsUses(db) ? Math.max(0, idleMinutes(clock, nowMs) - 1) * 60 : idleSeconds(clock, nowMs);
+export function compressionModeOf({ settings }: Control, isPaced = true): CompressionMode {
+  return {
+    usesDictionary: settings[Setting.compressionDictionary] === 1,
+    isPaced,
+    isForced: settings[Setting.allCold] === 1,
+  };
 }
 
 export class IdleCompression {
   readonly #keyspace: Keyspace;
   readonly #control: Control;
   readonly #clock: { now(): number };
+  readonly #state: Float64Array;
   readonly #found = new AddressList();
+  /** Of the move in hand: what a writer has added, or 0 in a turn, and what it may still look at and has to save. */
+  #grownBytes = 0;
+  #creditBytes = 0;
+  #owedBytes = 0;
+  #nowMs = 0;
 
   constructor(keyspace: Keyspace, control: Control, clock: { now(): number }) {
+    const { arena } = keyspace;
+    const first = (arena.rootIndex + stateWord) / 2;
     this.#keyspace = keyspace;
     this.#control = control;
     this.#clock = clock;
+    this.#state = arena.f64.subarray(first, first + State.end);
   }
 
-  /** Whether a walk is to begin or to go on. This needs no lock. */
+  /** Whether a turn is to begin or to go on. This needs no lock. */
   get isDue(): boolean {
-    const { settings, shardCount } = this.#control;
-    if (settings[Setting.valueCompression] !== 1) return false;
-    const keyspace = this.#keyspace;
-    let keyCount = 0;
-    for (let db = 0; db < keyspace.databaseCount; db++) keyCount += keyspace.keyCount(db);
-    const pauseMs = Math.max(pauseMsMin, settings[Setting.compressionIdleSeconds]! * 1000 * pauseShare, keyCount * shardCount * pauseMsPerKey);
+    const state = this.#state;
+    if (this.#control.settings[Setting.valueCompression] !== 1) return false;
+    if (state[State.turnKeys]! > 0) return true;
     // The clock may have been put back.
-    return keyCount > 0 && Math.abs(this.#clock.now() - keyspace.compressed.figure('sweptAtMs')) >= pauseMs;
+    const restedMs = Math.abs(this.#clock.now() - state[State.turnEndMs]!);
+    const keyCount = restedMs < this.#pauseMs() ? 0 : this.#keyCount();
+    const isQuiet = state[State.quietKeys]! >= keyCount && state[State.quietBytes] === this.#keyspace.arena.usedBytes;
+    return keyCount > 0 && (!isQuiet || restedMs >= quietMs);
   }
 
   /** Goes on for a step if that is due. Returns whether there is more to do. */
   step(step: Step): boolean {
     if (!this.isDue) return false;
-    const { compressed } = this.#keyspace;
-    const place = compressed.sweepPlace;
-    const hasMore = this.#walk(place, step);
-    compressed.sweepPlace = hasMore ? place : { db: 0, slot: 0, position: 0 };
-    if (!hasMore) compressed.setFigure('sweptAtMs', this.#clock.now());
-    return hasMore;
+    const state = this.#state;
+    const { arena } = this.#keyspace;
+    if (state[State.turnKeys]! <= 0) state[State.turnKeys] = this.#keysOfTurn();
+    if (state[State.quietBytes] !== arena.usedBytes) state[State.quietKeys] = 0;
+    this.#grownBytes = 0;
+    if (!this.#move(step, compressionModeOf(this.#control, false))) state[State.turnKeys] = 0;
+    state[State.quietBytes] = arena.usedBytes;
+    state[State.turnEndMs] = this.#clock.now();
+    return state[State.turnKeys]! > 0;
   }
 
-  /** Walks through all keys at once, which is for DEBUG SET-ALL-COLD. */
+  /** Has to be called with the lock, between commands, by a thread that has made the shard grow. */
+  payFor(grownBytes: number): void {
+    const { settings, shardCount } = this.#control;
+    const isLarge = this.#keyspace.arena.usedBytes * shardCount >= plainMarginBytes;
+    if (settings[Setting.valueCompression] !== 1 || !isLarge || grownBytes === 0) return;
+    this.#grownBytes = grownBytes;
+    this.#creditBytes = grownBytes * probedShare;
+    this.#owedBytes = grownBytes * paidShareMax;
+    this.#move(endlessStep, compressionModeOf(this.#control));
+  }
+
+  /** Goes round all keys at once, which is for DEBUG SET-ALL-COLD. */
   walkAll(): void {
-    this.#walk({ db: 0, slot: 0, position: 0 }, endlessStep);
+    this.#state.fill(0, State.db, State.turnKeys);
+    this.#state[State.turnKeys] = Infinity;
+    this.#grownBytes = 0;
+    this.#move(endlessStep, compressionModeOf(this.#control), 1);
+    this.#state[State.turnKeys] = 0;
   }
 
-  /** Returns false at the end of the keys. */
-  #walk(place: SweepPlace, step: Step): boolean {
-    const keyspace = this.#keyspace;
-    const { arena } = keyspace;
+  #pauseMs(): number {
+    return Math.max(pauseMsMin, this.#control.settings[Setting.compressionIdleSeconds]! * 1000 * pauseShare);
+  }
+
+  /** A data set that arrives in the hidden databases counts too. */
+  #keyCount(): number {
+    let count = 0;
+    for (let db = 0; db < 2 * this.#keyspace.databaseCount; db++) count += this.#keyspace.keyCount(db);
+    return count;
+  }
+
+  #keysOfTurn(): number {
+    return Math.min(this.#keyCount(), Math.ceil((this.#pauseMs() * keysPerMs) / this.#control.shardCount));
+  }
+
+  #isOver(step: Step): boolean {
+    if (this.#grownBytes > 0) return this.#creditBytes <= 0 || this.#owedBytes <= 0;
+    return this.#state[State.turnKeys]! <= 0 || step.isOver;
+  }
+
+  /** Returns false if the hand has passed the end of the keys so many times, and so has seen them all. */
+  #move(step: Step, mode: CompressionMode, endsMax = 2): boolean {
+    const state = this.#state;
     const found = this.#found;
-    const mode = compressionModeOf(this.#control);
-    const secondsMin = mode.isForced === true ? 0 : this.#control.settings[Setting.compressionIdleSeconds]!;
-    const nowMs = this.#clock.now();
-    while (this.#findKeys(place)) {
-      const { db, slot } = place;
-      found.clear();
-      const next = keyspace.scanSlot(db, slot, place.position, found);
-      touchRecords(arena.i32, found);
-      for (let i = 0; i < found.length; i++) {
-        const entry = found.at(i);
-        if (idleSecondsOf(this.#control, db, accessClock(arena, entry), nowMs) < secondsMin) continue;
-        if (!mayCompress(keyspace, entry, mode.isForced === true ? 0 : undefined)) continue;
-        compressValue(keyspace, db, slot, entry, mode);
-        if (step.isOver && i + 1 < found.length) return true;
+    this.#nowMs = this.#clock.now();
+    for (let ends = 0; ends < endsMax;) {
+      if (!this.#findKeys()) {
+        ends++;
+        continue;
       }
-      place.position = next % scanEnd;
-      if (next === scanEnd) place.slot++;
-      if (step.isOver) return true;
+      found.clear();
+      const next = this.#keyspace.scanSlot(state[State.db]! | 0, state[State.slot]! | 0, state[State.position]!, found);
+      touchRecords(this.#keyspace.arena.i32, found);
+      for (let i = 0; i < found.length; i++) if (!this.#visit(found.at(i), step, mode)) return true;
+      state[State.turnKeys]! -= this.#grownBytes > 0 ? 0 : found.length;
+      state[State.quietKeys]! += this.#grownBytes > 0 ? 0 : found.length;
+      state[State.position] = next % scanEnd;
+      if (next === scanEnd) state[State.slot]!++;
+      if (this.#isOver(step)) return true;
     }
     return false;
   }
 
-  /** Goes on to the next slot that has keys, unless the place is in one; false if there is none. */
-  #findKeys(place: SweepPlace): boolean {
-    for (; place.db < this.#keyspace.databaseCount; place.db++, place.slot = 0, place.position = 0) {
-      const slot = this.#keyspace.nextUsedSlot(place.db, place.slot);
+  /** Returns false if the move ends within the key's bucket, which it does only after it has done something. */
+  #visit(entry: number, step: Step, mode: CompressionMode): boolean {
+    const keyspace = this.#keyspace;
+    const { arena } = keyspace;
+    const state = this.#state;
+    const db = state[State.db]! | 0;
+    if (this.#grownBytes > 0) this.#creditBytes -= Math.min(probedKeyBytesMax, keyspace.entryBytes(entry));
+    const hasNodes = mayCompressNodes(keyspace, entry);
+    const compresses = !hasNodes && mayCompress(keyspace, entry, mode.isForced === true ? 0 : compressedBytesMin);
+    const prefix = hasNodes || compresses ? -1 : this.#worthyPrefix(entry, mode);
+    if (!hasNodes && !compresses && prefix < 0) return true;
+    state[State.quietKeys] = -this.#found.length;
+    const isEarly = mode.isForced !== true && isInUse(this.#control, db, accessClock(arena, entry), this.#nowMs);
+    if (isEarly && (this.#grownBytes === 0 || (arena.i32[entry * 2 + 2]! & inUseFlag) !== 0)) return true;
+    if (hasNodes) return this.#visitNodes(entry, step, isEarly);
+    const bytes = keyspace.entryBytes(entry);
+    // A writer's work stays in proportion to its own.
+    if (this.#grownBytes > 0 && bytes > Math.max(smallBytesMax, this.#grownBytes * paidShareMax)) return true;
+    const slot = state[State.slot]! | 0;
+    const fresh = compresses
+      ? compressValue(keyspace, db, slot, entry, mode)
+      : shortenKey(keyspace, db, slot, entry, prefix);
+    if (fresh === 0) return !compresses || (this.#visit(entry, step, mode) && !step.isOver);
+    this.#noteSaved(bytes - keyspace.entryBytes(fresh));
+    if (isEarly) arena.i32[fresh * 2 + 2]! |= inUseFlag;
+    return this.#grownBytes > 0 ? this.#owedBytes > 0 : !step.isOver;
+  }
+
+  /** Returns the prefix for which an entry is worth rewriting, or -1. */
+  #worthyPrefix(entry: number, mode: CompressionMode): number {
+    const { arena } = this.#keyspace;
+    const prefix = prefixFor(arena, entry);
+    if (prefix < 0 || mode.isForced === true) return prefix;
+    const shareMin = this.#grownBytes > 0 ? paidPrefixShareMin : prefixShareMin;
+    return prefixLength(arena, prefix) >= this.#keyspace.entryBytes(entry) * shareMin ? prefix : -1;
+  }
+
+  #visitNodes(entry: number, step: Step, isEarly: boolean): boolean {
+    const keyspace = this.#keyspace;
+    const state = this.#state;
+    const hash = keyspace.hashOfEntry(entry);
+    let position = state[State.hash] === hash ? state[State.inValue]! : 0;
+    do {
+      const bytes = keyspace.entryBytes(entry);
+      position = compressNodes(keyspace, state[State.db]! | 0, entry, position);
+      this.#creditBytes -= 4 * probedKeyBytesMax;
+      if (keyspace.entryBytes(entry) < bytes) this.#noteSaved(bytes - keyspace.entryBytes(entry));
+    } while (position >= 0 && !this.#isOver(step));
+    state[State.hash] = hash;
+    state[State.inValue] = Math.max(0, position);
+    if (position < 0 && isEarly) keyspace.arena.i32[entry * 2 + 2]! |= inUseFlag;
+    return position < 0;
+  }
+
+  #noteSaved(bytes: number): void {
+    const state = this.#state;
+    if (this.#grownBytes > 0) {
+      this.#creditBytes = Math.min(this.#grownBytes, this.#creditBytes + bytes * bytesPerSaved);
+      this.#owedBytes -= bytes;
+    } else if (state[State.turnKeys]! < this.#keysOfTurn()) {
+      state[State.turnKeys]! += keysPerGain;
+    }
+  }
+
+  /** Goes on to the next slot that has keys, unless the hand is in one. Returns false at the end, and begins anew. */
+  #findKeys(): boolean {
+    const state = this.#state;
+    for (let db = state[State.db]! | 0; db < 2 * this.#keyspace.databaseCount; db++) {
+      const isSameDb = db === state[State.db];
+      const slot = this.#keyspace.nextUsedSlot(db, isSameDb ? state[State.slot]! | 0 : 0);
       if (slot < 0) continue;
-      if (slot !== place.slot) place.position = 0;
-      place.slot = slot;
+      if (!isSameDb || slot !== state[State.slot]) state[State.position] = 0;
+      state[State.db] = db;
+      state[State.slot] = slot;
       return true;
     }
+    state.fill(0, State.db, State.turnKeys);
     return false;
   }
 }

@@ -1,5 +1,6 @@
 /**
- * One memory limit as a thread sees it: maxmemory, or that of a database.
+ * One memory limit as a thread sees it: that of a database, or that of all data. The latter is maxmemory, or what the
+ * limit of the process leaves for the data, whichever is less.
  *
  * Between commands, the holder of a shard's lock reports the shard's memory and its ways to free some. Both are in one
  * word, so no other thread sees a new value's bytes without seeing that the value could go to disk.
@@ -10,6 +11,7 @@
  */
 import { ampleCandidateCount } from '../base/capacities.ts';
 import { type Control, Setting, SlotMark } from '../channel/control.ts';
+import { Pressure } from '../channel/process-memory.ts';
 import { allDatabases, List, Rule } from '../keyspace/candidates.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { countedBytes } from '../keyspace/unlinked.ts';
@@ -70,7 +72,6 @@ export function keepsKeys({ control: { settings }, clock }: NodeMemory): boolean
 export class Limit {
   /** A database, or `allDatabases`. */
   readonly db: number = 0;
-  readonly bytes: number = 0;
   /** Writes wait once memory is so far above the limit. As much again is kept for those that are queued by then. */
   readonly halfMarginBytes: number = 0;
   /** The sum of the reports at the last call of `isExceeded`. */
@@ -86,6 +87,9 @@ export class Limit {
   /** The largest share of one command in the overdraft. */
   #largestBytes = 0;
   readonly #node: NodeMemory;
+  readonly #bytesMax: number = 0;
+  /** Holds a lower limit that changes with the process, or 0. */
+  readonly #roomBytes: Float64Array;
   readonly #reports: Int32Array;
   readonly #inheritedBytes: Float64Array;
   readonly #overstatedUnits: number = 0;
@@ -100,7 +104,8 @@ export class Limit {
   constructor(node: NodeMemory, db: number, bytes: number, rule: number) {
     const { reports, inheritedBytes } = node.control.memory.stateOf(db);
     this.db = db;
-    this.bytes = bytes;
+    this.#bytesMax = bytes;
+    this.#roomBytes = db === allDatabases ? node.control.memory.process.roomBytes : new Float64Array(1);
     this.halfMarginBytes = Math.floor(marginOf(bytes) / 2);
     this.#node = node;
     this.#reports = reports;
@@ -108,6 +113,10 @@ export class Limit {
     this.#overstatedUnits = Math.min(overstatedUnitsMax, (bytes * overstatedShare) / reports.length / unitBytes) | 0;
     this.#listWays = (rule & ~Rule.onlyVolatile) << firstListBit;
     this.#allowedWays = Way.unlinked | (this.#listWays === 0 ? 0 : Way.walk) | this.#listWays;
+  }
+
+  get bytes(): number {
+    return Math.min(this.#bytesMax, this.#roomBytes[0]! || Infinity);
   }
 
   /** The memory beyond which writers wait. Under a lowered limit it follows the memory in use downwards. */
@@ -215,8 +224,14 @@ export class Limit {
     return bytes > this.bytes && !this.awaitsTrimming();
   }
 
+  /** Whether writes wait until the process has given memory back, which no eviction would hasten. */
+  awaitsProcess(): boolean {
+    return this.#node.control.memory.process.pressure >= Pressure.waiting && this.db === allDatabases && !this.isFull();
+  }
+
   /** Whether writes have to wait: memory is above the ceiling and can be freed, or it is not known yet whether it can. */
   delaysWrites(): boolean {
+    if (this.awaitsProcess()) return true;
     const way = this.isExceeded() ? this.nextWay() : Way.none;
     if (way === Way.walk) return !this.canAwaitWalk();
     return this.usedBytes > this.ceilingBytes && (way !== Way.none || this.awaitsTrimming());

@@ -1,5 +1,5 @@
 /** All memory limits as a thread sees them, and the lists of candidates that they need in each database. */
-import { Setting } from '../channel/control.ts';
+import { type Control, Setting } from '../channel/control.ts';
 import { readFence } from '../channel/memory-order.ts';
 import { allDatabases, Rule } from '../keyspace/candidates.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
@@ -11,13 +11,13 @@ interface LimitSet {
   readonly rules: Uint8Array;
   /** Those of databases come first, since they free memory for maxmemory too. */
   readonly all: readonly Limit[];
-  /** Holds maxmemory, if that is set. */
+  /** Holds the limit of all data, if there is one. */
   readonly ofNode: readonly Limit[];
   /** For the first databases: the own limit, if there is one, and then `ofNode`. */
   readonly byDatabase: readonly (readonly Limit[])[];
 }
 
-/** Has all threads follow a change of maxmemory, maxmemory-policy, database-maxmemory or value-compression. */
+/** Has all threads follow a change of a limit, a policy or value-compression. */
 export function applyLimits(node: NodeMemory): void {
   const { control } = node;
   const { all, rules } = readSettings(node);
@@ -99,11 +99,17 @@ export class Limits {
   }
 }
 
+/** Returns the most that all data may take, or 0 for no limit. */
+function nodeLimitBytes({ settings, memory: { process } }: Control): number {
+  const maxmemory = settings[Setting.maxmemory]!;
+  return Math.min(maxmemory, process.limitBytes) || maxmemory || process.limitBytes;
+}
+
 function readSettings(node: NodeMemory): LimitSet {
-  const { settings, databaseLimits } = node.control;
+  const { databaseLimits } = node.control;
   const rules = Uint8Array.from({ length: 2 * node.keyspaces[0]!.databaseCount }, (_, db) => ruleOf(node, db));
   const anyRule = rules.reduce((all, rule) => all | rule);
-  const maxmemory = settings[Setting.maxmemory]!;
+  const maxmemory = nodeLimitBytes(node.control);
   const ofNode = maxmemory === 0 ? [] : [new Limit(node, allDatabases, maxmemory, anyRule)];
   const ofDatabases = Array.from({ length: databaseLimits.end }, (_, db) => {
     const bytes = databaseLimits.limitBytes(db);
@@ -118,7 +124,7 @@ function ruleOf({ control, keyspaces }: NodeMemory, db: number): number {
   const { settings, databaseLimits } = control;
   const { cold, databaseCount } = keyspaces[0]!;
   const { order, onlyVolatile } = control.policyOf(db);
-  const hasMaxmemory = settings[Setting.maxmemory] !== 0;
+  const hasMaxmemory = nodeLimitBytes(control) !== 0;
   if (!hasMaxmemory && databaseLimits.limitBytes(db) === 0) return 0;
   let rule = settings[Setting.valueCompression] === 1 ? Rule.compress : 0;
   if (hasMaxmemory && cold !== undefined) rule |= Rule.move;

@@ -1,7 +1,11 @@
-/** Keeps a shard within its share of maxmemory while it loads files, by compression and the disk. */
+/**
+ * Has a shard that loads files pay for its growth, and keeps it within its share of maxmemory by compression and the
+ * disk.
+ */
 import { Setting } from '../channel/control.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { Freeing } from './freeing.ts';
+import { IdleCompression } from './idle-compression.ts';
 import { losslessWays } from './limit.ts';
 import type { FreeingParts, ShardAccess } from './shard-access.ts';
 
@@ -15,7 +19,14 @@ export function loadRelief(keyspace: Keyspace, parts: Omit<FreeingParts, 'access
     unlock: () => undefined,
   };
   const freeing = new Freeing({ ...parts, access });
+  const compression = new IdleCompression(keyspace, parts.control, parts.clock);
+  const { arena } = keyspace;
   return () => {
+    if (arena.hasOutgrown) {
+      keyspace.unlinked.freeForGrowth();
+      compression.payFor(arena.grownBytes);
+      arena.forgetGrowth();
+    }
     if (!memory.isLimited) return;
     freeing.limits.updateRules(keyspace);
     const limit = freeing.limits.maxmemory;

@@ -7,7 +7,7 @@ import { select } from '../commands/connection/connection-state.ts';
 import { CommandFlag, leavesValues, type ShardCommand } from '../commands/table/command.ts';
 import { execId, flagsOf, Place, placeOf, rows } from '../commands/table/table.ts';
 import { allDatabases } from '../keyspace/candidates.ts';
-import { isCold } from '../keyspace/entry.ts';
+import { isCold, isOnDisk } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { ColdLoans } from './cold-loans.ts';
 import { ColdUpkeep } from './cold-upkeep.ts';
@@ -15,6 +15,7 @@ import { End, Freeing } from './freeing.ts';
 import { IdleCompression } from './idle-compression.ts';
 import { type Limit, Way } from './limit.ts';
 import type { Limits } from './limits.ts';
+import { reservedBytesOf } from './queued-writes.ts';
 import type { FreeingParts } from './shard-access.ts';
 
 /** Holds 1 for the commands that put a key into a database which an argument names. */
@@ -63,6 +64,7 @@ export class MemoryGuard {
     const limits = this.limits.of(db);
     let highest: End = End.done;
     for (let i = 0; i < limits.length; i++) {
+      if (highest < End.blocked && limits[i]!.awaitsProcess()) highest = End.blocked;
       if (!limits[i]!.isExceeded()) continue;
       const budgetMs = budgetMsOf(this.#settings[Setting.evictionTenacity]!);
       const end = !isWorker && limits[i]!.canAwaitWalk() ? End.blocked : this.#freeing.toLimit(limits[i]!, budgetMs);
@@ -105,7 +107,8 @@ export class MemoryGuard {
 
   /** Whether maxmemory refuses a command that needs memory. A primary's commands are never refused. */
   refuses(call: Call): boolean {
-    return this.limits.maxmemory?.refusesWrites(this.#isSingleCommand(call)) === true && !this.#isFromPrimary(call);
+    const isFull = this.limits.maxmemory?.refusesWrites(this.#isSingleCommand(call)) === true;
+    return (isFull || (call.id === execId && outgrowsProcess(call))) && !this.#isFromPrimary(call);
   }
 
   /** Returns the database that a command would add to although it is full, or -1. Cold values count too. */
@@ -201,10 +204,13 @@ export class MemoryGuard {
     return call.nowMs !== 0 && this.#settings[Setting.loneTransaction] === 0;
   }
 
-  /** A write such as LPOP is not refused at the limit. But it keeps the values that it brings back, unlike a read. */
+  /**
+   * A write such as LPOP is not refused at the limit. But it keeps the values that it brings back, unlike a read, and
+   * these may have no way to go cold again.
+   */
   #lacksRoomForColdValue(call: Call): boolean {
     if ((flagsOf[call.id]! & (CommandFlag.write | leavesValues)) !== CommandFlag.write) return false;
-    return this.#isSingleCommand(call) && this.limits.of(call.db).some(refusesColdValues) && namesColdValue(call);
+    return this.#isSingleCommand(call) && this.limits.of(call.db).some(refusesColdValues) && namesStuckValue(call);
   }
 
   #isFromPrimary(call: Call): boolean {
@@ -227,16 +233,23 @@ export class MemoryGuard {
   };
 }
 
+/** Whether a client's transaction might get the OOM error halfway (memory/growth.ts), and so has to get it whole. */
+function outgrowsProcess(exec: Call): boolean {
+  const { commandBytes } = exec.control.memory.process;
+  return commandBytes > 0 && exec.nowMs !== 0 && reservedBytesOf(exec) > commandBytes;
+}
+
 function refusesColdValues(limit: Limit): boolean {
   return limit.refusesColdValues();
 }
 
-function namesColdValue(call: Call): boolean {
+function namesStuckValue(call: Call): boolean {
+  const isStuck = call.control.settings[Setting.valueCompression] === 1 ? isOnDisk : isCold;
   const keys = keysOf(call);
   return Array.from({ length: keys.length }, (_, i) => keys.at(i)).some((key) => {
     const keyspace = call.keyspaceOf(key);
     const entry = keyspace.find(call.db, call.slotOf(key), call.bytes, call.offset(key), call.length(key));
-    return entry !== 0 && isCold(keyspace.arena, entry);
+    return entry !== 0 && isStuck(keyspace.arena, entry);
   });
 }
 

@@ -75,6 +75,8 @@ export interface FamilyRow extends Omit<RowBase, 'name' | 'acl' | 'keys' | 'text
   readonly keys?: string | readonly KeySpec[];
   /** With `door` the main thread executes the command, which scripts cannot call. Its handler is among the `doorHandlers`. */
   readonly place?: 'every-shard' | 'door';
+  /** Whether the command has an `acrossNodes`, which is among the `doorHandlers`. */
+  readonly spansNodes?: true;
   readonly quickArgc?: number;
   readonly extent?: Extent;
   /** Whether the command has a `weigh`, which is among the `weights` of the code. */

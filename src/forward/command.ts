@@ -10,7 +10,8 @@ import type { Request } from '../protocol/request.ts';
 
 /**
  * Clients share a link for each of these, so that a read waits neither for a write that is paused nor for a script. The other node has to
- * check a script's own commands against the client's rights.
+ * check a script's own commands against the client's rights. MEMORY USAGE goes with scripts, since its reply depends on
+ * those rights.
  */
 export const Lane = { read: 0, write: 1, script: 2 } as const;
 export type Lane = (typeof Lane)[keyof typeof Lane];
@@ -26,7 +27,10 @@ export interface Command {
 
 /** Holds 1 for each command that only reads. */
 export const isReadOf = Uint8Array.from(flagsOf, (flags) => ((flags & CommandFlag.readonly) === 0 ? 0 : 1));
-export const laneOf: readonly Lane[] = Array.from(extentOf, (extent, id) => (extent >= Extent.script ? Lane.script : isReadOf[id] === 1 ? Lane.read : Lane.write));
+export const laneOf: readonly Lane[] = Array.from(extentOf, (extent, id) => {
+  if (extent >= Extent.script || fullNames[id] === 'memory|usage') return Lane.script;
+  return isReadOf[id] === 1 ? Lane.read : Lane.write;
+});
 const isBlocking = Uint8Array.from(rows, (row, id) => Number('mayWait' in row || (flagsOf[id]! & CommandFlag.blocking) !== 0));
 
 /** The writes with which data is loaded. Their replies are short whatever the keys hold. */

@@ -7,7 +7,7 @@
  *
  * `check` is a hash of the nodes that have the slot and of the order of its keys there. If that has changed, the slot is begun anew.
  *
- * Redis, Valkey and earlier releases cannot walk by slot. With one of them the walk goes by node, and may miss keys that move meanwhile.
+ * Redis and Valkey cannot walk by slot. With one of them the walk goes by node, and may miss keys that move meanwhile.
  */
 import { SLOT_COUNT } from '../base/crc16.ts';
 import { slotTag } from '../base/slot-tags.ts';

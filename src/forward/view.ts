@@ -29,8 +29,6 @@ export interface GroupRoute {
   readonly memberId: string;
   /** The login with the group's key, if the primary accepts one. */
   readonly login: readonly string[] | undefined;
-  /** Whether the primary is of a release that takes part in handovers. */
-  readonly isPrimaryRecent: boolean;
   /** The step of a planned handover (server/group/group-clients.ts). */
   readonly handover: 'none' | 'holding' | 'moving';
   /** What a Sentinel would publish about this primary. */

@@ -7,7 +7,7 @@ export interface Roster {
   readonly origin: string;
   /**
    * Tells the group from an earlier one with the same list. The first primary draws it, but so may a rival whose election fails. So it counts only
-   * with `idEpoch`, the epoch in which a primary has found it stored. Earlier releases write neither, and pass both on.
+   * with `idEpoch`, the epoch in which a primary has found it stored. Files of earlier releases have neither.
    */
   readonly id?: string;
   readonly idEpoch?: number;
@@ -21,7 +21,7 @@ export interface Roster {
   readonly witnesses: readonly string[];
   /** The copy ids of the members that have every acknowledged write, the primary's first. */
   readonly inSync: readonly string[];
-  /** Absent while each member has its own. Earlier releases pass them on, and go by their own. */
+  /** Absent while each member has its own. */
   readonly settings?: Settings | undefined;
 }
 
@@ -37,12 +37,14 @@ export interface Settings {
   readonly users: readonly string[];
   /** The values by their names, as CONFIG GET gives them. */
   readonly directives: Readonly<Record<string, string>>;
-  /** The digests of the items that were last taken from files, and the number of changes so far. Earlier releases only pass these on. */
+  /**
+   * The digests of the items that were last taken from files, and the number of changes so far. Old files lack both.
+   */
   readonly declared?: Readonly<Record<string, string>> | undefined;
   readonly revision?: number;
   /** The fingerprints of passwords that have stopped working (server/settings/logins.ts). */
   readonly retired?: readonly string[] | undefined;
-  /** Earlier releases pass this on unchanged, so it counts only with its own revision (`cutoffsOf`). */
+  /** This counts only with its own revision (`cutoffsOf`). */
   readonly cutoffs?: Cutoffs | undefined;
 }
 
@@ -74,28 +76,27 @@ export interface Holdings {
   readonly hasKeys: boolean;
   /** Whether its data is what its append-only files had at its start. */
   readonly isFromLog: boolean;
-  /** Earlier releases show none. A witness has only a floor. */
+  /** A witness has only a floor. */
   readonly evidence?: Evidence | undefined;
-  /** Whether its disk fails to take its votes, and its data. Earlier releases do not tell. */
+  /** Whether its disk fails to take its votes, and its data. */
   readonly cannotVote?: boolean;
   readonly cannotWrite?: boolean;
-  /** Its directive group-settings, and the stamp of the settings that are in force there, or ''. Earlier releases tell neither. */
+  /** Its directive group-settings, and the stamp of the settings that are in force there, or ''. */
   readonly wantsSettings?: string;
   readonly appliedSettings?: string;
-  /** The digest of the users and directives in its files, and the memory of its host or container. Earlier releases tell neither. */
+  /** The digest of the users and directives in its files, and the memory of its host or container. */
   readonly filesDigest?: string;
   readonly memoryBytes?: number;
-  /** The age of its process, and the revision of the settings in force there. Earlier releases tell neither. */
+  /** The ids of the changes that its files would make (server/settings/proposals.ts). */
+  readonly proposals?: readonly string[];
+  /** The age of its process, and the revision of the settings in force there. */
   readonly uptimeMs?: number;
   readonly appliedRevision?: number | undefined;
   /** Before a new group's first election, the settings that a survivor has from its former group. */
   readonly inherited?: Settings | undefined;
   /** On the primary, the bytes that each replica has not acknowledged. */
   readonly lags: Readonly<Record<string, number>>;
-  /**
-   * The time of a sync if its disk is slow, and on the primary that of each member that answers slowly. Earlier
-   * releases tell neither.
-   */
+  /** The time of a sync if its disk is slow, and on the primary that of each member that answers slowly. */
   readonly slowDiskMs?: number | undefined;
   readonly slowLinksMs?: Readonly<Record<string, number>> | undefined;
 }
@@ -217,6 +218,7 @@ const isStatus = shaped<Status>({
   copyId: isText, isEligible: isFlag, offset: isNumber, hasKeys: isFlag, isFromLog: isFlag, lags: (value) => isObject(value) && Object.values(value).every(isNumber),
   evidence: (value) => value === undefined || isEvidence(value), wantsSettings: isTextOrAbsent, appliedSettings: isTextOrAbsent, omittedSettings: isTextOrAbsent,
   filesDigest: isTextOrAbsent, memoryBytes: isNumberOrAbsent,
+  proposals: (value) => value === undefined || listOf(isText)(value),
   uptimeMs: isNumberOrAbsent, appliedRevision: isNumberOrAbsent, slowDiskMs: isNumberOrAbsent,
   slowLinksMs: (value) => value === undefined || (isObject(value) && Object.values(value).every(isNumber)),
   inherited: (value) => value === undefined || isSettings(value),

@@ -93,10 +93,8 @@ export function unexamined(node: string, detail: string): LocatedProblem {
   };
 }
 
-function gapsOf({ hasRestarted, last }: Watch): string[] {
-  if (hasRestarted) return ['It has restarted during the watch. Its log says why.'];
-  const isEarlier = last.info !== undefined && last.slow !== undefined && last.host === undefined;
-  return isEarlier ? ['It runs an earlier release, whose ACTIVITY lacks some figures.'] : [];
+function gapsOf({ hasRestarted }: Watch): string[] {
+  return hasRestarted ? ['It has restarted during the watch. Its log says why.'] : [];
 }
 
 function healthProblems(watch: Watch, node: string, cluster: HealthFacts['cluster']): LocatedProblem[] {

@@ -21,7 +21,8 @@ function sizeProblem({ members }: GroupState): Problem | false {
 
 function memberProblem({ address, role, condition, lagBytes, canVote, canWrite }: GroupMember, { primary }: GroupState): Problem | false {
   if (condition === 'unreachable') {
-    const summary = `the ${role} ${address} does not answer`;
+    // A primary that has died is listed as a replica as soon as another one is elected.
+    const summary = `the ${role === 'replica' ? 'member' : role} ${address} does not answer`;
     const detail = "Start it again, or replace it. If a server runs there, the primary's log says what is wrong.";
     return { ...problem('member-unreachable', 'warning', summary, detail), nodeId: address };
   }

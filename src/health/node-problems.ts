@@ -28,7 +28,7 @@ function ofDirectory(info: Fields): Finding[] {
   const [loss, newer] = [info.get('data_files_lost'), info.get('newer_file_not_loaded')];
   const isLogged = info.get('aof_enabled') === '1';
   const remedy = isLogged
-    ? 'Writes are acknowledged but not saved. Make sure that dir exists, and set appendonly to no and to yes again.'
+    ? 'Writes are rejected. Make sure that dir exists, and set appendonly to no and to yes again.'
     : 'Make sure that dir exists, and send BGSAVE.';
   return [
     loss !== undefined && problem('directory-missing', isLogged ? 'down' : 'error',
@@ -99,18 +99,20 @@ function ofConfiguration(info: Fields): Finding[] {
     return [problem(filesDiffer, 'warning', 'the configuration files cannot be read', 'The next start would fail. "tessera group diff" says why.')];
   }
   return [Number(info.get('group_files_differences')) > 0 && problem(filesDiffer, 'warning', 'the configuration files differ from what runs',
-    '"tessera group diff" shows how, and "tessera group apply" puts them in force.')];
+    '"tessera group diff" shows how. Correct them, or if they are right, put them in force with "tessera group apply".')];
 }
 
 function ofMemory(info: Fields, rejections: readonly string[]): Finding[] {
   const coldBytesMax = Number(info.get('maxmemory_cold'));
   const isColdFull = coldBytesMax > 0 && Number(info.get('cold_bytes')) >= nearlyFullShare * coldShare * coldBytesMax;
   const raise = isColdFull ? 'The values on disk have reached maxmemory-cold. Raise it or' : 'Raise';
-  const remedy = `${raise} maxmemory, or choose a maxmemory-policy that finds keys to evict.`;
+  const givenBytes = Number(info.get('maxmemory')) || Infinity;
+  const roomBytes = Number(info.get('maxmemory_room')) || Infinity;
+  const limit = roomBytes < givenBytes ? 'the memory limit of the process' : 'maxmemory';
+  const remedy = `${raise} ${limit}, or choose a maxmemory-policy that finds keys to evict.`;
   if (rejections.includes('OOM')) return [problem('out-of-memory', 'error', 'memory is full', `Writes that need more get OOM. ${remedy}`)];
-  const maxBytes = Number(info.get('maxmemory'));
   const countedBytes = Number(info.get('used_memory')) - Number(info.get('mem_not_counted_for_evict') ?? 0);
-  const isNearlyFull = maxBytes > 0 && countedBytes >= nearlyFullShare * maxBytes;
+  const isNearlyFull = countedBytes >= nearlyFullShare * Math.min(givenBytes, roomBytes);
   // A cache, and a node that puts values on disk, is meant to be full.
   const makesRoom = info.get('maxmemory_policy') !== 'noeviction' || info.has('cold_keys');
   return [isNearlyFull && !makesRoom && problem('memory-nearly-full', 'advice', 'memory is nearly full', `Writes fail once it is. ${remedy}`)];
@@ -121,7 +123,7 @@ function ofClients(info: Fields, rejections: readonly string[]): Finding[] {
   const paused = info.get('paused_actions') === 'all' ? 'all commands are' : 'writes are';
   return [
     info.get('requirepass_ignored') === '1' && problem('password-ignored', 'warning', 'anybody can connect without the password of requirepass',
-      'The aclfile replaces the user default. Give that user a password in the file, or turn it off there.'),
+      'ACL SETUSER has given the user default nopass. Give that user a password, or turn it off.'),
     info.has('passwords_overridden') && !info.has('requirepass_ignored') && problem('password-overridden', 'advice',
       'a password in the configuration has no effect', 'The log or "tessera group diff" says which source wins.'),
     rejections.includes('BUSY') && problem('busy-script', 'error', 'a script has been running for too long', 'Clients get BUSY. SCRIPT KILL or FUNCTION KILL ends it.'),

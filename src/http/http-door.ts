@@ -25,6 +25,7 @@ import { whyNotInSync, whyNotReady, whyNotStop } from './readiness.ts';
 import { makeRequestServer } from './request-server.ts';
 import { sendText } from './send-body.ts';
 
+const needsCertificate = 'ERR clients of this server need a certificate: set tls-http yes, or give the user a password';
 const methods = ['GET', 'HEAD', 'POST', 'PUT'];
 /** The health checks. Each resolves with why it fails, or with ''. */
 const checks = new Map<string, (host: HttpHost, query: string) => Promise<string>>([
@@ -153,9 +154,18 @@ export class HttpDoor {
     return loginOf(headers.authorization, this.#isUser);
   }
 
+  /** Whether a request would get at data with no proof at all, where every other client needs a certificate. */
+  #evadesCertificates({ socket, url }: IncomingMessage, userName: string): boolean {
+    const { access, config: { values } } = this.#host;
+    const isGuarded = values.port === 0 && values['tls-port'] !== 0 && values['tls-auth-clients'] === 'yes';
+    if (!isGuarded || 'encrypted' in socket || splitUrl(url!)[0] === '/metrics') return false;
+    return access.find(userName)?.needsNoPassword === true;
+  }
+
   /** Has a client of the request's user do something. It ends with that, and when the other side gives up. */
   async #asClient<Result>(request: IncomingMessage, act: (client: HttpClient) => Promise<Result>, login = this.#loginOf(request)): Promise<Result> {
     if (login !== undefined && login.user !== 'default') this.#refuseOtherSites(request, login.user);
+    if (this.#evadesCertificates(request, login?.user ?? 'default')) throw new HttpError(403, needsCertificate);
     const client = await HttpClient.open(this.#host, request.socket, login);
     const close = (): void => client.close();
     if (request.socket.destroyed) close();
@@ -185,7 +195,9 @@ function refuse(response: ServerResponse, { status, message }: HttpError): void 
     response.destroy();
     return;
   }
-  const login = status === 401 ? { 'WWW-Authenticate': 'Basic realm="Tessera", charset="UTF-8"' } : {};
+  // A browser answers Basic with a dialog, and meanwhile leaves the page's script waiting as if the node were dead.
+  const challenge = response.req.url!.startsWith('/page/') ? 'Bearer' : 'Basic realm="Tessera", charset="UTF-8"';
+  const login = status === 401 ? { 'WWW-Authenticate': challenge } : {};
   response.writeHead(status, { 'Content-Type': 'application/json', ...login, ...(response.req.complete ? {} : { Connection: 'close' }) });
   response.end(JSON.stringify({ error: message }));
 }

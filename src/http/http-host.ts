@@ -13,10 +13,18 @@ import type { History } from './live/history.ts';
 /** A command with its arguments. */
 export type Words = readonly (string | Uint8Array)[];
 
+export interface ShownKey {
+  readonly db: number;
+  readonly name: string;
+  readonly isCut: boolean;
+  readonly type: string;
+  readonly bytes: number;
+}
+
 /** What a scan of all keys has found. Names have one character for each byte, and `isCut` says that one is longer. */
 export interface KeyReport {
   readonly types: readonly { readonly type: string; readonly keyCount: number; readonly bytes: number }[];
-  readonly largest: readonly { readonly db: number; readonly name: string; readonly isCut: boolean; readonly type: string; readonly bytes: number }[];
+  readonly largest: readonly (ShownKey & { readonly restrictedBytes: number })[];
   readonly keyCount: number;
   readonly isDone: boolean;
   /** The time since the scan began. */

@@ -8,9 +8,12 @@ export async function allowedOf<Command extends Words>(host: HttpHost, user: str
 }
 
 /** Resolves with the error that the user would get for each command; undefined for one that is allowed. */
-export async function rejectionsOf({ ask }: HttpHost, user: string, commands: readonly Words[]): Promise<readonly (string | undefined)[]> {
-  const answers = await ask(...commands.map((command) => ['ACL', 'DRYRUN', Buffer.from(user, 'latin1'), ...command]));
-  return answers.map((answer) => {
+export async function rejectionsOf(
+  { ask }: HttpHost, user: string, commands: readonly Words[], db = 0,
+): Promise<readonly (string | undefined)[]> {
+  const select = db === 0 ? [] : [['SELECT', String(db)]];
+  const dryRuns = commands.map((command) => ['ACL', 'DRYRUN', Buffer.from(user, 'latin1'), ...command]);
+  return (await ask(...select, ...dryRuns)).slice(select.length).map((answer) => {
     if (answer instanceof Error) return answer.message;
     return String(answer) === 'OK' ? undefined : `NOPERM ${String(answer)}`;
   });

@@ -32,8 +32,7 @@ import {
   immovableFlag,
   incompressibleFlag,
   isBlessed,
-  keyLength,
-  keyOffset,
+  keyEnd,
   listedFlags,
   listedShift,
   outsideFlag,
@@ -411,10 +410,10 @@ export class Candidates {
     if ((head & fieldExpiryFlag) !== 0 || (marks & immovableFlag) !== 0) return 0;
     if ((head & coldFlag) !== 0) return (head & outsideFlag) === 0 ? 0 : Rule.move;
     // A string grows within its entry without notice, so the room counts and not the length.
-    const roomBytes = entry * 8 + arena.capacityBytes(entry) - keyOffset(arena, entry) - keyLength(arena, entry);
+    const roomBytes = arena.capacityBytes(entry) - keyEnd(arena, entry);
     if ((head & outsideFlag) === 0 && roomBytes < coldBytesMin) return 0;
     const type = typeOf(arena, entry);
-    const compresses = type === ValueType.string || type === ValueType.hash || this.#keys.kindOf(entry).isCompressible;
+    const compresses = type <= ValueType.hash || this.#keys.kindOf(entry).isCompressible;
     return compresses === true && (marks & incompressibleFlag) === 0 ? Rule.compress | Rule.move : Rule.move;
   }
 

@@ -1,42 +1,74 @@
 /**
- * The compressed values of one shard, and their counts in the arena's root words. To commands such a value is cold like one on disk
- * (persistence/cold-values.ts). Its entry has the address of one block:
+ * The compressed values of one shard, and their counts in the arena's root words. To commands such a value is cold like
+ * one on disk (persistence/cold-values.ts). It stands in its entry, behind the key:
  *
- *   word 0   bits 0-23 the length of the frame, 24-31 the number of its dictionary
- *   word 1   the length of the value in RDB format, which is what the frame holds
- *   word 2   the bytes of memory that the key took more before
- *   word 3   the length of the string, or the number of elements
- *   the frame
+ *   word 1   bits 0-22 the length of the record, 23-24 the number of reads in quick succession, 25-30 its dictionary
+ *   record   varints: the length of the flat form (flat-form.ts), the granules that the key took before, and for a
+ *            collection the number of its elements; then the packed flat form (base/zstd.ts)
  */
-import { zstd } from '../base/zstd.ts';
-import type { DictionaryTrainer } from '../cold/dictionary-trainer.ts';
-import { type Arena, Purpose } from '../memory/arena.ts';
-import { valueAddress } from './entry.ts';
+import { type Dictionary, pack, unpack } from '../base/zstd.ts';
+import type { DictionaryTrainer, Shown } from '../cold/dictionary-trainer.ts';
+import type { Arena } from '../memory/arena.ts';
+import { packedNodeFigure } from '../structures/packed-node.ts';
+import { inlineOffset, newColdEntry, outsideFlag, recordBytesMask, typeOfKey, typeShift, ValueType } from './entry.ts';
 
-const BlockWord = { frame: 0, plainBytes: 1, savedBytes: 2, length: 3 } as const;
-const headerBytes = 16;
-const frameMask = 0xffffff;
-const dictionaryShift = 24;
+const [readsShift, readsMask, dictionaryShift] = [23, 3, 25];
 
-/** Root words, and behind them float64 figures. */
-const Word = { count: 64, largeCount: 65, sweptDb: 67, sweptSlot: 68, sweptPosition: 69 } as const;
-const Figure = {
-  bytes: 35, savedBytes: 36, compressions: 37, failures: 38, decompressions: 39, sweptAtMs: 40,
-} as const;
+/** Root words, and behind them float64 figures. Those of packed-node.ts follow. */
+const Word = { count: 64, largeCount: 65 } as const;
+const Figure = { bytes: 33, savedBytes: 34, compressions: 35, failures: 36, decompressions: 37 } as const;
 
+/** So many reads, each within value-compression-idle of the one before, make a value plain. */
+export const readsOfUse = 3;
 /** It takes more than some dozen microseconds to decompress a larger value. */
-const smallBytesMax = 32 * 1024;
+export const smallBytesMax: number = 32 * 1024;
 /** A dictionary gains next to nothing for a larger value, and slows its compression. */
 const dictionaryUseBytesMax = 16 * 1024;
 /** Memory for decompressed values up to this size is kept. */
 const keptBytes = 256 * 1024;
 let kept: Buffer | undefined;
 
-/** How far the search for idle values is. */
-export interface SweepPlace {
-  db: number;
-  slot: number;
-  position: number;
+/** A value that is to be compressed. The same object serves many. */
+export interface FlatValue extends Shown {
+  /** The length of the string, or the number of elements. */
+  length: number;
+  /** The memory of its key now, and the most that its packed form may take. */
+  entryBytes: number;
+  mostBytes: number;
+  usesDictionary: boolean;
+  /** The prefix that its key gets, or -1. */
+  prefix: number;
+}
+
+/** The record that was read last. */
+class Record {
+  bytes: Uint8Array = new Uint8Array(0);
+  at = 0;
+  packedBytes = 0;
+  plainBytes = 0;
+  entryBytes = 0;
+  length = 0;
+  dictionary: Dictionary | undefined;
+
+  read(arena: Arena, entry: number): this {
+    this.bytes = arena.u8;
+    this.at = inlineOffset(arena, entry);
+    const end = this.at + (arena.i32[entry * 2 + 1]! & recordBytesMask);
+    this.plainBytes = this.#varint();
+    this.entryBytes = this.#varint() * 8;
+    this.length = typeOfKey(arena, entry) === ValueType.string ? this.plainBytes : this.#varint();
+    this.packedBytes = end - this.at;
+    return this;
+  }
+
+  #varint(): number {
+    let value = 0;
+    for (let shift = 0; ; shift += 7) {
+      const byte = this.bytes[this.at++]!;
+      value |= (byte & 0x7f) << shift;
+      if (byte < 0x80) return value;
+    }
+  }
 }
 
 /** Each command asks this, so it touches no object but the arena. */
@@ -50,11 +82,12 @@ export class CompressedValues {
   readonly #arena: Arena;
   readonly #words: Int32Array;
   readonly #figures: Float64Array;
+  readonly #record = new Record();
 
   constructor(arena: Arena) {
     this.#arena = arena;
     this.#words = arena.i32.subarray(arena.rootIndex);
-    this.#figures = new Float64Array(arena.i32.buffer, arena.rootIndex * 4, Figure.sweptAtMs + 1);
+    this.#figures = new Float64Array(arena.i32.buffer, arena.rootIndex * 4, Figure.decompressions + 1);
   }
 
   // Figures, which may be read at any time.
@@ -65,94 +98,140 @@ export class CompressedValues {
 
   /** The number of dictionaries of the whole node. */
   get dictionaryCount(): number {
-    return this.trainer?.dictionaries.newest ?? 0;
+    return this.trainer?.dictionaries.count ?? 0;
   }
 
+  /** The bytes include those of the packed nodes of lists and streams. */
   figure(name: keyof typeof Figure): number {
-    return this.#figures[Figure[name]]!;
-  }
-
-  // What whoever holds the shard keeps here for the next one.
-
-  setFigure(name: keyof typeof Figure, value: number): void {
-    this.#figures[Figure[name]] = value;
+    const ofNodes = name === 'bytes' || name === 'savedBytes' ? packedNodeFigure(this.#arena, name) : 0;
+    return this.#figures[Figure[name]]! + ofNodes;
   }
 
   addTo(name: keyof typeof Figure, change: number): void {
     this.#figures[Figure[name]]! += change;
   }
 
-  get sweepPlace(): SweepPlace {
-    return { db: this.#words[Word.sweptDb]!, slot: this.#words[Word.sweptSlot]!, position: this.#words[Word.sweptPosition]! >>> 0 };
-  }
-
-  set sweepPlace({ db, slot, position }: SweepPlace) {
-    this.#words.set([db, slot, position], Word.sweptDb);
-  }
-
   // Values.
 
-  /** Returns a block of at most `mostBytes` with a value in RDB format, or 0 if it does not shrink so far. Throws ArenaFullError. */
-  store(plain: Uint8Array, mostBytes: number, usesDictionary: boolean): number {
-    const trainer = usesDictionary && plain.length <= dictionaryUseBytesMax ? this.trainer : undefined;
-    trainer?.note(plain);
-    const number = trainer?.dictionaries.newest ?? 0;
-    const frame = zstd().compress(plain, Math.max(0, mostBytes - headerBytes), trainer?.dictionaries.at(number));
-    if (frame === undefined) return 0;
-    const block = this.#arena.alloc(headerBytes + frame.length, Purpose.flat);
-    const { i32, u8 } = this.#arena;
-    i32[block * 2 + BlockWord.frame] = frame.length | (number << dictionaryShift);
-    i32[block * 2 + BlockWord.plainBytes] = plain.length;
-    i32[block * 2 + BlockWord.savedBytes] = 0;
-    u8.set(frame, block * 8 + headerBytes);
-    this.#count(block, 1);
-    return block;
+  /**
+   * Returns an entry, in no table yet, with the key of `entry` and its value compressed; 0 if that does not shrink so
+   * far. Throws ArenaFullError.
+   */
+  store(entry: number, value: FlatValue): number {
+    const trainer = value.usesDictionary && value.plain.length <= dictionaryUseBytesMax ? this.trainer : undefined;
+    value.type = (this.#arena.i32[entry * 2]! >>> typeShift) & 7;
+    const dictionary = trainer?.dictionaries.acquire(value.type) ?? 0;
+    let fresh = 0;
+    try {
+      const packed = pack(value.plain, value.mostBytes, trainer?.dictionaries.at(dictionary));
+      if (packed !== undefined) fresh = this.#newEntry(entry, value, packed, dictionary);
+      value.packedBytes = (packed ?? value.plain).length;
+    } finally {
+      if (fresh === 0) trainer?.dictionaries.release(dictionary);
+    }
+    trainer?.show(value);
+    return fresh;
   }
 
-  /** Notes what a new block stands for. */
-  describe(block: number, length: number, savedBytes: number): void {
-    this.#arena.i32[block * 2 + BlockWord.length] = length;
-    this.#arena.i32[block * 2 + BlockWord.savedBytes] = savedBytes;
-    this.addTo('savedBytes', savedBytes);
+  /** Has to be called before an entry is freed. */
+  release(entry: number): void {
+    this.#count(entry, -1);
+    this.trainer?.dictionaries.release(this.#dictionaryOf(entry));
   }
 
-  free(block: number): void {
-    this.#count(block, -1);
-    this.#arena.free(block, Purpose.flat);
+  /** Has to be called when an entry is replaced by a copy of another size. */
+  noteMove(entry: number, copy: number): void {
+    this.#figures[Figure.savedBytes]! += this.#arena.capacityBytes(entry) - this.#arena.capacityBytes(copy);
   }
 
-  /** Returns an entry's value in RDB format. It is valid until the next one is read. */
+  /** Writes the flat form of an entry's value to the beginning of `target`. This changes nothing in the shard. */
+  readInto(entry: number, target: Uint8Array): void {
+    const record = this.#record.read(this.#arena, entry);
+    record.dictionary = this.trainer?.dictionaries.at(this.#dictionaryOf(entry));
+    unpack(record, target);
+  }
+
+  /** Returns that form, which is valid until the next one is read. */
   read(entry: number): Buffer {
-    const head = this.#wordOf(entry, BlockWord.frame);
     const bytes = this.plainBytes(entry);
-    const plain = bytes > keptBytes ? Buffer.allocUnsafeSlow(bytes) : (kept ??= Buffer.allocUnsafeSlow(keptBytes)).subarray(0, bytes);
-    const at = valueAddress(this.#arena, entry) * 8 + headerBytes;
-    zstd().decompress(this.#arena.u8.subarray(at, at + (head & frameMask)), plain, this.trainer?.dictionaries.at(head >>> dictionaryShift));
-    return plain;
+    const plain = bytes > keptBytes ? Buffer.allocUnsafeSlow(bytes) : (kept ??= Buffer.allocUnsafeSlow(keptBytes));
+    this.readInto(entry, plain);
+    return plain.subarray(0, bytes);
   }
 
   hasDictionary(entry: number): boolean {
-    return this.#wordOf(entry, BlockWord.frame) >>> dictionaryShift !== 0;
+    return this.#dictionaryOf(entry) !== 0;
   }
 
   plainBytes(entry: number): number {
-    return this.#wordOf(entry, BlockWord.plainBytes);
+    return this.#record.read(this.#arena, entry).plainBytes;
+  }
+
+  /** Returns the memory that the key took before its value was compressed. */
+  expandedBytes(entry: number): number {
+    return this.#record.read(this.#arena, entry).entryBytes;
   }
 
   /** Returns the length of an entry's string, or the number of its elements. */
   length(entry: number): number {
-    return this.#wordOf(entry, BlockWord.length);
+    return this.#record.read(this.#arena, entry).length;
   }
 
-  #wordOf(entry: number, word: number): number {
-    return this.#arena.i32[valueAddress(this.#arena, entry) * 2 + word]!;
-  }
-
-  #count(block: number, sign: number): void {
+  /** Counts a read. Readers that share a lock may race here, which at worst loses one. */
+  noteRead(entry: number, followsQuickly: boolean): void {
     const { i32 } = this.#arena;
-    this.#words[Word.count]! += sign;
-    if (i32[block * 2 + BlockWord.plainBytes]! > smallBytesMax) this.#words[Word.largeCount]! += sign;
-    this.addTo('bytes', sign * this.#arena.capacityBytes(block));
-    this.addTo('savedBytes', sign * i32[block * 2 + BlockWord.savedBytes]!);
+    const word = i32[entry * 2 + 1]!;
+    const reads = followsQuickly ? Math.min(readsOfUse, ((word >> readsShift) & readsMask) + 1) : 1;
+    i32[entry * 2 + 1] = (word & ~(readsMask << readsShift)) | (reads << readsShift);
   }
+
+  /** Returns how many reads have followed each other quickly, up to `readsOfUse`. */
+  quickReads(entry: number): number {
+    return (this.#arena.i32[entry * 2 + 1]! >> readsShift) & readsMask;
+  }
+
+  #count(entry: number, sign: number): void {
+    const { plainBytes, packedBytes, entryBytes } = this.#record.read(this.#arena, entry);
+    this.#words[Word.count]! += sign;
+    if (plainBytes > smallBytesMax) this.#words[Word.largeCount]! += sign;
+    this.#figures[Figure.bytes]! += sign * packedBytes;
+    this.#figures[Figure.savedBytes]! += sign * (entryBytes - this.#arena.capacityBytes(entry));
+  }
+
+  #dictionaryOf(entry: number): number {
+    return this.#arena.i32[entry * 2 + 1]! >>> dictionaryShift;
+  }
+
+  #newEntry(
+    entry: number,
+    { plain, entryBytes, length, type, prefix }: FlatValue,
+    packed: Uint8Array,
+    dictionary: number,
+  ): number {
+    const arena = this.#arena;
+    const hasLength = type !== ValueType.string;
+    const bytes =
+      varintBytes(plain.length) + varintBytes(entryBytes >> 3) + (hasLength ? varintBytes(length) : 0) + packed.length;
+    const fresh = newColdEntry(arena, entry, bytes, prefix);
+    const { i32, u8 } = arena;
+    i32[fresh * 2]! |= outsideFlag;
+    i32[fresh * 2 + 1] = bytes | (dictionary << dictionaryShift);
+    const at = writeVarint(u8, writeVarint(u8, inlineOffset(arena, fresh), plain.length), entryBytes >> 3);
+    u8.set(packed, hasLength ? writeVarint(u8, at, length) : at);
+    this.#count(fresh, 1);
+    return fresh;
+  }
+}
+
+function varintBytes(value: number): number {
+  return Math.ceil((32 - Math.clz32(value | 1)) / 7);
+}
+
+/** Returns the offset behind it. */
+function writeVarint(bytes: Uint8Array, offset: number, value: number): number {
+  let at = offset;
+  let rest = value;
+  for (; rest >= 0x80; rest >>>= 7) bytes[at++] = rest | 0x80;
+  bytes[at] = rest;
+  return at + 1;
 }

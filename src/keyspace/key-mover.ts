@@ -13,7 +13,7 @@ import { scanEnd } from '../structures/scan-end.ts';
 import { moveSegment } from '../structures/table-moving.ts';
 import { touchRecords } from '../structures/touch-records.ts';
 import { chargeTo, nobody } from './accounts.ts';
-import { isCold, outsideFlag, typeOf, valueAddress, ValueType } from './entry.ts';
+import { isOutside, typeOf, valueAddress, ValueType } from './entry.ts';
 import type { Keyspace } from './keyspace.ts';
 import type { ValueKind } from './value-kind.ts';
 
@@ -27,7 +27,7 @@ const workOfDatabase = 16;
 /** Whether blocks move before each part and after each direct command. The simulator and the command generator turn it on. */
 export const movesAllTheTime: boolean = process.env['TESSERA_MOVE_BLOCKS'] === 'yes';
 
-const oneBlock: Pick<ValueKind, 'moveSome'> = { moveSome: () => moveEnd };
+const oneBlock: Pick<ValueKind, 'moveSome' | 'moveHead'> = { moveSome: () => moveEnd };
 const found = new AddressList();
 const hashes = new AddressList();
 
@@ -132,10 +132,11 @@ export class KeyMover {
 
   #moveSomeOfValue(entry: number, position: number): number {
     const { arena } = this.#keyspace;
-    if ((arena.i32[entry * 2]! & outsideFlag) === 0 || valueAddress(arena, entry) === 0) return moveEnd;
-    const kind = typeOf(arena, entry) === ValueType.string || isCold(arena, entry) ? oneBlock : this.#keyspace.kindOf(entry);
+    if (!isOutside(arena, entry) || valueAddress(arena, entry) === 0) return moveEnd;
+    const kind = typeOf(arena, entry) === ValueType.string ? oneBlock : this.#keyspace.kindOf(entry);
     if (kind.moveSome === undefined) return moveEnd;
-    this.#mover.moveAt(entry * 2 + 1);
+    if (kind.moveHead === undefined) this.#mover.moveAt(entry * 2 + 1);
+    else if (position === 0) kind.moveHead(entry, this.#mover);
     // A tree that is ordered by addresses changes as its records move.
     if (kind !== oneBlock) arena.open(entry);
     const next = kind.moveSome(entry, this.#mover, position);

@@ -9,9 +9,11 @@ import { assert } from '../base/assert.ts';
 import { copyOf } from '../base/copy-bytes.ts';
 import type { Random } from '../base/random.ts';
 import type { ColdFiles } from '../cold/cold-files.ts';
-import { ArenaFullError, Purpose, type Arena } from '../memory/arena.ts';
+import { ArenaFullError, type Arena } from '../memory/arena.ts';
+import { reserveAllowance } from '../memory/growth.ts';
 import { AddressList } from '../structures/address-list.ts';
 import type { KeyHash } from '../structures/key-hash.ts';
+import { hashOfRecord } from '../structures/keyed-record.ts';
 import { Table } from '../structures/table.ts';
 import { scanEnd } from '../structures/scan-end.ts';
 import { Accounts, chargeTo } from './accounts.ts';
@@ -23,13 +25,14 @@ import { DatabaseView } from './database-view.ts';
 import { DueTimes } from './due-times.ts';
 import { CompressedValues } from './compressed-values.ts';
 import {
-  copyWithExpiryRoom, expiryFlag, expiryOwner, fieldExpiryFlag, hasExpiryRoom, isCollection, isOutside, keyLength,
-  keyOffset, newCollectionEntry, type NextExpiry, outsideFlag, ownExpiryFlag, rejectedFlags, typeOf, typeOfKey,
-  ValueType, writeExpiry, writeKey,
+  expiryFlag, expiryOwner, fieldExpiryFlag, hasExpiryRoom, isCollection, isOutside, keyLength,
+  keyOffset, newCollectionEntry, type NextExpiry, outsideFlag, ownExpiryFlag, rejectedFlags, typeOf,
+  typeOfKey, ValueType, writeExpiry, writeKey,
 } from './entry.ts';
 import { Kinds } from './kinds.ts';
 import { KeptValues } from './kept-values.ts';
 import { Lists } from './lists.ts';
+import { rewriteEntry } from './rewrite-entry.ts';
 import { Sets } from './sets/sets.ts';
 import { Hashes } from './hashes/hashes.ts';
 import { addEntry, type SlotCounts, SlotRoots } from './slot-roots.ts';
@@ -43,6 +46,8 @@ import { Waits } from './waits.ts';
 import { Watches } from './watches.ts';
 
 export { slotCount, slotsOfShard } from './slot-roots.ts';
+
+const withExpiryRoom = { prefix: -1, hasExpiryRoom: true };
 
 /** A key that has not been there before. */
 export interface NewKey {
@@ -185,7 +190,7 @@ export class Keyspace {
 
   /** Throws ArenaFullError unless about `bytes` more can be stored, so that a command over many keys fails before it begins. */
   assureRoom(bytes: number): void {
-    if (!this.arena.hasRoom(bytes) && !this.isReplaying) throw new ArenaFullError(bytes);
+    if (!(this.arena.hasRoom(bytes) && reserveAllowance(bytes)) && !this.isReplaying) throw new ArenaFullError(bytes);
   }
 
   // Values of all types but string are stored in three steps: an entry is prepared, its kind gives it a value, then it is
@@ -313,7 +318,7 @@ export class Keyspace {
   /** Sets the expiry in milliseconds since 1970. Returns the entry. */
   setExpiry(db: number, slot: number, entry: number, atMs: number | bigint): number {
     changeMark.isSet = true;
-    const target = hasExpiryRoom(this.arena, entry) ? entry : this.#withExpiryRoom(db, slot, entry);
+    const target = hasExpiryRoom(this.arena, entry) ? entry : rewriteEntry(this, db, slot, entry, withExpiryRoom);
     this.#setHead(db, slot, target, (this.arena.i32[target * 2]! & ~ownExpiryFlag) | expiryFlag | expiryOwner.flag);
     writeExpiry(this.arena, target, atMs);
     this.dueTimes.note(db, slot, target);
@@ -334,7 +339,7 @@ export class Keyspace {
     const { arena } = this;
     const ownBytes = arena.capacityBytes(entry);
     if (isCollection(arena, entry)) return ownBytes + this.accounts.valueBytes(entry);
-    return (arena.i32[entry * 2]! & outsideFlag) === 0 ? ownBytes : ownBytes + arena.capacityBytes(arena.i32[entry * 2 + 1]!);
+    return isOutside(arena, entry) ? ownBytes + arena.capacityBytes(arena.i32[entry * 2 + 1]!) : ownBytes;
   }
 
   /** Returns the bytes of shard memory that a slot's table occupies, without its entries. */
@@ -443,7 +448,7 @@ export class Keyspace {
   }
 
   hashOfEntry(entry: number): number {
-    return this.#hash.hashIn(this.arena.view, keyOffset(this.arena, entry), keyLength(this.arena, entry));
+    return hashOfRecord(this.arena, this.#hash, entry);
   }
 
   #setHead(db: number, slot: number, entry: number, head: number): void {
@@ -484,16 +489,5 @@ export class Keyspace {
   #noteNew(newKeys: NewKey[], db: number, entry: number): void {
     const { arena } = this;
     newKeys.push({ db, key: copyOf(arena.u8, keyOffset(arena, entry), keyOffset(arena, entry) + keyLength(arena, entry)) });
-  }
-
-  /** Rewrites an entry with room for an expiry. The value itself stays where it is if it lives outside. */
-  #withExpiryRoom(db: number, slot: number, entry: number): number {
-    const { arena } = this;
-    const fresh = copyWithExpiryRoom(arena, entry);
-    this.candidates.remove(db, entry);
-    this.table.replace(this.#roots.of(db, slot), this.hashOfEntry(fresh), entry, fresh);
-    arena.free(entry, Purpose.entry);
-    if (isCollection(arena, fresh)) arena.open(fresh);
-    return fresh;
   }
 }

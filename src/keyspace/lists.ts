@@ -85,7 +85,6 @@ export class Lists implements ValueKind {
     return this.#isQuicklist(entry) && this.quicklists.hasCompressed(valueAddress(this.#arena, entry));
   }
 
-  /** Returns about how much more the list would take without compression. O(chunks). */
   savedBytes(entry: number): number {
     // V8 allocates the context of a closure when its function begins.
     return this.hasCompressed(entry) ? this.#sumSavedBytes(entry) : 0;
@@ -244,7 +243,11 @@ export class Lists implements ValueKind {
 
   /** Compresses a list that was put together from chunks. */
   compress(entry: number): void {
-    if (this.#isQuicklist(entry)) this.#depth.compress(valueAddress(this.#arena, entry), 0, ELEMENTS_MAX);
+    if (this.#isQuicklist(entry)) this.#depth.compressAll(valueAddress(this.#arena, entry));
+  }
+
+  compressSome(entry: number, position: number): number {
+    return this.#isQuicklist(entry) ? this.#depth.compressSome(valueAddress(this.#arena, entry), position) : -1;
   }
 
   /** Gives an entry without a value an empty quicklist, for its chunks to be added. */

@@ -19,6 +19,8 @@ export class NewString {
   valueBytes = 0;
   encoding = 0;
   expiry: NextExpiry = 'none';
+  /** Whether the value lies in the disposable request. `Strings.store` then points `value` at the stored bytes. */
+  isDisposable = false;
 
   /** Chooses the place of the string. `entry` is what is under its key now, or 0. */
   into(db: number, slot: number, entry: number): this {
@@ -41,6 +43,7 @@ export class NewString {
     this.valueBytes = length;
     this.encoding = encoding;
     this.expiry = expiry;
+    this.isDisposable = false;
     return this;
   }
 }

@@ -6,10 +6,11 @@ import { copyBytes, zeroBytes } from '../base/copy-bytes.ts';
 import { storeArgument } from '../base/store-bytes.ts';
 import { ArenaFullError, Purpose, type Arena } from '../memory/arena.ts';
 import { changeMark, Replaced, replacement } from './change-mark.ts';
+import { disposableRequest } from './disposable-request.ts';
 import {
-  expiryFlag, expiryOf, hasExpiryRoom, isOutside, keyLength, keyOffset, maxInlineValueBytes, newEntry, type NextExpiry,
-  outsideFlag, ownExpiryFlag, setEncoding, typeShift, valueAddress, ValueType, valueHeaderBytes, valueLength,
-  valueOffset, writeKey,
+  expiryFlag, expiryOf, hasExpiryRoom, isOutside, keyEnd, keyLength, keyOffset, maxInlineValueBytes, newEntry,
+  type NextExpiry, outsideFlag, ownExpiryFlag, setEncoding, typeShift, valueAddress, ValueType, valueHeaderBytes,
+  valueLength, valueOffset, writeKey,
 } from './entry.ts';
 import type { Keyspace } from './keyspace.ts';
 import { NewString } from './new-string.ts';
@@ -41,6 +42,7 @@ export class Strings {
 
   /** The second half. It can lack memory only for a new key. */
   store(string: NewString, target: number): number {
+    if (string.isDisposable && target !== string.entry) return this.#storeMoved(string, target);
     const { entry, value, valueAt, valueBytes, expiry } = string;
     const { i32 } = this.#arena;
     storeArgument(this.#arena, valueOffset(this.#arena, target), value, valueAt, valueBytes);
@@ -83,13 +85,23 @@ export class Strings {
     return this.#newEntry(this.#own.into(0, 0, 0).under(key, keyAt, keyBytes).of(key, 0, valueBytes, encoding));
   }
 
+  /** The value is moved last, since a command that lacks memory is tried again. */
+  #storeMoved(string: NewString, target: number): number {
+    this.#keyspace.install(string.db, string.slot, string.entry, target);
+    const offset = valueOffset(this.#arena, target);
+    disposableRequest.move(this.#arena.u8, offset, string.valueAt, string.valueBytes);
+    string.value = this.#arena.u8;
+    string.valueAt = offset;
+    return target;
+  }
+
   #fitsInPlace(entry: number, valueBytes: number, expiry: NextExpiry): boolean {
     const head = this.#arena.i32[entry * 2]!;
     if ((head & outsideFlag) !== 0 || ((head >>> typeShift) & 31) !== ValueType.string) return false;
     if ((head & expiryFlag) !== 0 && expiry === 'none') return false;
     if (typeof expiry !== 'string' && !hasExpiryRoom(this.#arena, entry)) return false;
     if (valueBytes === this.#arena.i32[entry * 2 + 1]!) return true;
-    const bytes = ((head >>> 16) & 7) * 4 + keyLength(this.#arena, entry) + valueBytes;
+    const bytes = keyEnd(this.#arena, entry) + valueBytes;
     const capacity = this.#arena.capacityBytes(entry);
     return valueBytes <= maxInlineValueBytes && bytes <= capacity && bytes * 2 > capacity;
   }
@@ -118,7 +130,7 @@ export class Strings {
     const { i32 } = this.#arena;
     const at = entry * 2;
     if ((i32[at]! & outsideFlag) === 0) {
-      const bytes = ((i32[at]! >>> 16) & 7) * 4 + keyLength(this.#arena, entry) + valueBytes;
+      const bytes = keyEnd(this.#arena, entry) + valueBytes;
       if (bytes > this.#arena.capacityBytes(entry)) return false;
       i32[at + 1] = valueBytes;
     } else {

@@ -26,7 +26,9 @@ import type { Table } from '../structures/table.ts';
 import { scanEnd } from '../structures/scan-end.ts';
 import { ColdOriginals } from './cold-originals.ts';
 import type { CompressedValues } from './compressed-values.ts';
-import { coldFlag, isCompressed, outsideFlag, readColdPlace, setFreeingPosition, typeOf, valueAddress, ValueType } from './entry.ts';
+import {
+  coldFlag, isCompressed, outsideFlag, readColdPlace, releaseKey, setFreeingPosition, typeOf, ValueType,
+} from './entry.ts';
 import type { Kinds } from './kinds.ts';
 import { DirectoryWord } from './slot-directories.ts';
 import type { SlotRoots } from './slot-roots.ts';
@@ -116,6 +118,7 @@ export class Unlinked {
     const elsewhere = i32[entry * 2]! & elsewhereFlags;
     const value = i32[entry * 2 + 1]!;
     if ((elsewhere & coldFlag) !== 0) return this.#freeCold(entry);
+    releaseKey(this.#arena, entry);
     if (elsewhere !== 0 && value !== 0) {
       const type = typeOf(this.#arena, entry);
       const kind = type === ValueType.string ? undefined : this.#kinds.of(type);
@@ -136,7 +139,8 @@ export class Unlinked {
 
   #freeCold(entry: number): true {
     if (this.originals.spares(entry)) return true;
-    if (isCompressed(this.#arena, entry)) this.#stores.compressed.free(valueAddress(this.#arena, entry));
+    releaseKey(this.#arena, entry);
+    if (isCompressed(this.#arena, entry)) this.#stores.compressed.release(entry);
     else this.#stores.cold!.release(readColdPlace(this.#arena, entry, this.#place));
     this.#arena.free(entry, Purpose.entry);
     return true;

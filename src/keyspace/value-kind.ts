@@ -26,12 +26,23 @@ export interface ValueKind {
    * may refer to that. Values of kinds without this method never move; their entries do.
    */
   moveSome?(entry: number, mover: BlockMover, position: number): number;
+  /**
+   * Offers the block at `valueAddress` in place of the walk, for a kind in which more than the entry may refer to it.
+   */
+  moveHead?(entry: number, mover: BlockMover): void;
   /** Returns the number of elements: members, fields, entries. */
   length(entry: number): number;
   /** Whether the value must not go to disk, since it is reached in other ways than by its key. */
   staysInMemory?(entry: number): boolean;
-  /** Whether idle values are compressed. They have to come back from RDB format exactly as they were. */
+  /** Whether a family's values are compressed. They have to come back from RDB format exactly as they were. */
   readonly isCompressible?: boolean;
+  /**
+   * Compresses the next plain node from `position` on, which is 0 at first. Returns the next position, or -1 at the
+   * end.
+   */
+  compressSome?(entry: number, position: number): number;
+  /** Returns about how much more the value would take if none of its nodes were compressed. O(nodes). */
+  savedBytes?(entry: number): number;
   /** Returns the name that OBJECT ENCODING tells. */
   encodingName(entry: number): string;
   /**

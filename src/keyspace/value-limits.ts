@@ -20,6 +20,8 @@ export const valueLimits = {
 } as const;
 
 export type ValueLimits = Readonly<Record<keyof typeof valueLimits, number>> & {
+  /** 1 while value-compression is on. */
+  readonly valueCompression?: number;
   /** Tests lower the size from which a value is logged in several effects (commands/emit-entry.ts). */
   readonly effectBytesMax?: number;
 };

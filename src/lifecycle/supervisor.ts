@@ -62,9 +62,13 @@ export class Supervisor {
     setInterval(() => isWorking() && this.#keepAlive(), Math.min(keepAliveMsMax, this.#watchdogUs / 4000)).unref();
   }
 
-  stopping(): void {
-    this.#tell('STOPPING=1\n');
+  beginsToStop(): void {
     this.#hasBegunToStop = true;
+  }
+
+  /** Only for a stop that is certain: systemd never takes it back, and sends such a unit no signal any more. */
+  ends(): void {
+    this.#tell('STOPPING=1\n');
   }
 
   /** Tells that a stop was given up, because what was written cannot be saved. */

@@ -37,6 +37,8 @@ const LEAST_FALLBACK_BYTES = 2 ** 30;
 const SPARE_BYTES = 2 ** 24;
 const MOST_BYTES = 2 ** 34;
 
+let arenaCount = 0;
+
 /** The arena cannot grow to hold a block. Nothing has changed. */
 export class ArenaFullError extends Error {
   override readonly name = 'ArenaFullError';
@@ -57,6 +59,8 @@ export interface ArenaSize {
 export class Arena extends SharedPages {
   /** The Int32 index of ROOT_WORDS words that are 0 at first. They hold the keyspace's own state. */
   readonly rootIndex = ROOT_INDEX;
+  /** Tells the arenas of a thread apart, without keeping their memory. */
+  readonly number: number = ++arenaCount;
   /** Is told how the open collection grows and shrinks. */
   collections: { grow(db: number, entry: number, granules: number): void } | undefined;
   #grownGranules = 0;
@@ -143,6 +147,15 @@ export class Arena extends SharedPages {
       bytes -= isOnly ? slabBytes - this.i32[descriptorOf(slab) + LIVE]! * granulesOfClass(sizeClass) * 8 : slabBytes / 2;
     }
     return Math.max(0, bytes);
+  }
+
+  /** Calls `visit` with the end of each class's first slab that no block has had yet. It may be overwritten. */
+  eachUnusedEnd(visit: (offset: number, bytes: number) => void): void {
+    for (let sizeClass = 0; sizeClass < CLASS_COUNT; sizeClass++) {
+      const slab = this.i32[CLASS_PAGES + sizeClass]!;
+      const offset = this.i32[descriptorOf(slab) + BUMP]! * 8;
+      if (slab !== 0) visit(offset, (slab + pagesOfSlab(sizeClass)) * PAGE_BYTES - offset);
+    }
   }
 
   /** Returns the real size of the block at `addr`, which is at least what was asked for. */

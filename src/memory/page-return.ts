@@ -4,8 +4,11 @@
  * Pages that are free only for a moment are used again, and cost less if they stay. So every few seconds this looks how many
  * pages have been free all the time since the last look. Those are given back between the shard's batches, in steps of a fraction
  * of a millisecond.
+ *
+ * Each size class also has a slab that is partly filled, a megabyte or two in all. An arena that has come to rest gives
+ * their unused ends back.
  */
-import { memoryReturn } from '../base/system-memory.ts';
+import { memoryReturn, shrinkRing } from '../base/system-memory.ts';
 import type { Arena } from './arena.ts';
 
 const periodMs = 5000;
@@ -16,6 +19,9 @@ export class PageReturn {
   readonly #system: typeof memoryReturn;
   #lookAtMs = 0;
   #due = 0;
+  /** The bytes in use at the last look, and when the ends of slabs were last given back. */
+  #seenBytes = 0;
+  #restedBytes = 0;
 
   /** `system` returns what gives memory back to the system. */
   constructor(arena: Arena, system = memoryReturn) {
@@ -23,9 +29,10 @@ export class PageReturn {
     this.#system = system;
   }
 
-  /** Gives some pages back if any are due. Returns true while there are more. */
-  step(nowMs: number): boolean {
+  /** Gives some pages back if any are due, which all are if it `isUrgent`. Returns true while there are more. */
+  step(nowMs: number, isUrgent = false): boolean {
     if (nowMs >= this.#lookAtMs) this.#look(nowMs);
+    if (isUrgent && this.#due <= pagesPerStep) this.#plan(this.#arena.heldFreePages);
     if (this.#due === 0) return false;
     const giveBack = this.#system();
     const { buffer } = this.#arena;
@@ -37,8 +44,19 @@ export class PageReturn {
   }
 
   #look(nowMs: number): void {
-    this.#due = this.#arena.takeLeastFree();
-    if (this.#due > 0) this.#arena.limitHugePages();
+    this.#plan(this.#arena.takeLeastFree());
     this.#lookAtMs = nowMs + periodMs;
+    const { usedBytes, buffer } = this.#arena;
+    if (usedBytes === this.#seenBytes && usedBytes !== this.#restedBytes) {
+      this.#restedBytes = usedBytes;
+      this.#arena.limitHugePages();
+      this.#arena.eachUnusedEnd((byteOffset, byteLength) => shrinkRing({ buffer, byteOffset, byteLength }, 0));
+    }
+    this.#seenBytes = usedBytes;
+  }
+
+  #plan(pages: number): void {
+    this.#due = pages;
+    if (pages > 0) this.#arena.limitHugePages();
   }
 }

@@ -10,6 +10,7 @@
 import { assert } from '../base/assert.ts';
 import { arenaGrowthPages } from '../base/capacities.ts';
 import { losesFreeHugePages, refuseHugePages, wantHugePages } from '../base/system-memory.ts';
+import { allowance } from './growth.ts';
 import {
   CAPACITY_PAGES, descriptorOf, DESCRIPTORS, DESCRIPTOR_WORDS, EMPTY_BINS, FIRST_PAGE, FREE_RUNS, HELD_BINS, HELD_PAGES, HUGE, KIND,
   KIND_FREE, KIND_RUN_END, LEAST_FREE, LENGTH, MAGIC, MAGIC_VALUE, MAX_PAGES, NEXT, PAGE_BYTES, PREV, RESERVED_PAGES, RETURNED, TOP_PAGE,
@@ -123,7 +124,9 @@ export class SharedPages {
 
   /** Hands out `pages` neighbouring pages. Returns the number of the first one, or 0 if there is no room. */
   protected takeRun(pages: number): number {
+    if (allowance.pages >= 0 && pages > allowance.pages && !allowance.isReserved) return 0;
     const page = this.#takeRun(pages);
+    if (allowance.pages >= 0 && page !== 0) allowance.pages = Math.max(0, allowance.pages - pages);
     const free = this.heldFreePages;
     if (free < this.i32[LEAST_FREE]!) this.i32[LEAST_FREE] = free;
     return page;
@@ -150,6 +153,7 @@ export class SharedPages {
   protected giveRun(page: number, pages: number): void {
     const i32 = this.i32;
     i32[RESERVED_PAGES]! -= pages;
+    if (allowance.pages >= 0) allowance.pages += pages;
     let first = page;
     let end = page + pages;
     let returned = 0;

@@ -2,11 +2,13 @@
  * Which clients of one door are subscribed to which channel, and the way of a message to them. All threads learn from the audience
  * (channel/audience.ts) which doors a message has to go to.
  */
-import { ChurnMap, ChurnSet } from '../base/churn-map.ts';
+import { ChurnMap } from '../base/churn-map.ts';
+import { countOf, type Few, forEachMember, membersOf, withMember, withoutMember } from '../base/few.ts';
+import { messageNumber } from '../base/message-number.ts';
 import { type Audience, Interest } from '../channel/audience.ts';
-import { Glob } from '../structures/glob.ts';
 import { countReceivers } from './count-receivers.ts';
 import type { InOrder } from './in-order.ts';
+import { matchesPattern } from './matches-pattern.ts';
 import type { Message } from './message.ts';
 import { MessageEncoder } from './message-encoder.ts';
 import { SubscriptionKind, Subscriptions } from './subscriptions.ts';
@@ -17,8 +19,8 @@ export interface Subscriber {
   subscriptions: Subscriptions | undefined;
 }
 
-/** Hands the first `length` bytes to a client, which have to be copied at once. */
-export type Deliver<Client> = (client: Client, bytes: Uint8Array, length: number) => void;
+/** Hands the first `length` bytes to a client, which have to be copied at once. See base/message-number.ts. */
+export type Deliver<Client> = (client: Client, bytes: Uint8Array, length: number, number?: number) => void;
 
 /** Takes each message that a client of this node publishes. */
 export type PublishListener = (message: Message) => void;
@@ -38,23 +40,19 @@ export interface BrokerParts<Client> {
   readonly passOn: (message: Message, doors: number) => void;
 }
 
-interface Pattern<Client> {
-  readonly name: string;
-  readonly bytes: Uint8Array;
-  readonly glob: Glob;
-  readonly subscribers: ChurnSet<Client>;
-}
-
 /** Messages of other nodes keep coming while the door's list waits for a disk or for replicas. They may take so much, each with its overhead. */
 const waitingBytesMax = 64 * 1024 * 1024;
 const overheadBytes = 512;
+/** From this length on one copy of a content serves all patterns and both protocols. */
+const largeContentBytes = 1024 * 1024;
+const lineEnd = Buffer.from('\r\n');
 
 export class Broker<Client extends Subscriber = Subscriber> {
   readonly #deliver: Deliver<Client>;
   readonly #parts: BrokerParts<Client>;
-  readonly #channels = new ChurnMap<string, ChurnSet<Client>>();
-  readonly #shardChannels = new ChurnMap<string, ChurnSet<Client>>();
-  readonly #patterns = new ChurnMap<string, Pattern<Client>>();
+  readonly #channels = new ChurnMap<string, Few<Client>>();
+  readonly #shardChannels = new ChurnMap<string, Few<Client>>();
+  readonly #patterns = new ChurnMap<string, Few<Client>>();
   readonly #encoder = new MessageEncoder();
   readonly #listeners: PublishListener[] = [];
   readonly #joining = new Set<Client>();
@@ -144,15 +142,12 @@ export class Broker<Client extends Subscriber = Subscriber> {
     const { isSharded, channelBytes, channelAt, channelLength } = message;
     const channels = isSharded ? this.#shardChannels : this.#channels;
     const subscribers = channels.size === 0 ? undefined : channels.get(message.channelName);
-    if (subscribers !== undefined) {
-      this.#encoder.message(isSharded ? 'smessage' : 'message', undefined, message);
-      this.#tell(subscribers, hears, undefined);
-    }
+    const contentNumber = message.length < largeContentBytes ? 0 : messageNumber(Infinity, message.length);
+    if (subscribers !== undefined) this.#tell(subscribers, message, contentNumber, hears);
     if (isSharded || this.#patterns.size === 0) return;
-    this.#patterns.forEach(({ name, bytes, glob, subscribers: some }) => {
-      if (!glob.matches(channelBytes, channelAt, channelLength)) return;
-      this.#encoder.message('pmessage', bytes, message);
-      this.#tell(some, hears, name);
+    this.#patterns.forEach((some, pattern) => {
+      if (!matchesPattern(pattern, channelBytes, channelAt, channelLength)) return;
+      this.#tell(some, message, contentNumber, hears, pattern);
     });
   }
 
@@ -163,9 +158,10 @@ export class Broker<Client extends Subscriber = Subscriber> {
       this.clientCount++;
     }
     if (!client.subscriptions.add(kind, name)) return false;
-    const subscribers = this.#subscribersOf(kind, name);
-    subscribers.add(client);
-    this.#noteCount(kind, name, subscribers.size, 1);
+    const table = this.#tableOf(kind);
+    const subscribers = withMember(table.get(name), client);
+    table.set(name, subscribers);
+    this.#noteCount(kind, name, countOf(subscribers), 1);
     return true;
   }
 
@@ -173,10 +169,11 @@ export class Broker<Client extends Subscriber = Subscriber> {
   unsubscribe(client: Client, kind: SubscriptionKind, name: string): boolean {
     const { subscriptions } = client;
     if (subscriptions?.remove(kind, name) !== true) return false;
-    const subscribers = this.#subscribersOf(kind, name);
-    subscribers.delete(client);
-    if (subscribers.size === 0) this.#tableOf(kind).delete(name);
-    this.#noteCount(kind, name, subscribers.size, -1);
+    const table = this.#tableOf(kind);
+    const subscribers = withoutMember(table.get(name)!, client);
+    if (subscribers === undefined) table.delete(name);
+    else table.set(name, subscribers);
+    this.#noteCount(kind, name, countOf(subscribers), -1);
     if (!subscriptions.isEmpty) return true;
     client.subscriptions = undefined;
     this.clientCount--;
@@ -199,7 +196,7 @@ export class Broker<Client extends Subscriber = Subscriber> {
   #endShardChannels(isGone: (channel: string) => boolean): void {
     for (const name of this.#shardChannels.keys()) {
       if (!isGone(name)) continue;
-      for (const client of this.#shardChannels.get(name)!) {
+      for (const client of membersOf(this.#shardChannels.get(name)!)) {
         const left = client.subscriptions!.shardChannels.size - 1;
         this.unsubscribe(client, SubscriptionKind.shardChannel, name);
         this.#encoder.end('sunsubscribe', name, left);
@@ -212,8 +209,8 @@ export class Broker<Client extends Subscriber = Subscriber> {
 
   /** Channels or patterns with subscribers in this door, other than the links on which nodes fetch events for their own clients. */
   names(kind: SubscriptionKind): Iterable<string> {
-    return this.#tableOf(kind).keys()
-      .filter((name) => this.#subscribersOf(kind, name).keys().some(({ modes }) => modes.isShared !== true));
+    const table = this.#tableOf(kind);
+    return table.keys().filter((name) => membersOf(table.get(name)!).some(({ modes }) => modes.isShared !== true));
   }
 
   /** The number of those in all doors. */
@@ -230,12 +227,23 @@ export class Broker<Client extends Subscriber = Subscriber> {
     return this.#parts.audience.count(kind, name, 0, name.length);
   }
 
-  #tell(subscribers: ChurnSet<Client>, hears: Hears<Client> | undefined, pattern: string | undefined): void {
-    const { length } = this.#encoder;
-    subscribers.forEach((_, client) => {
-      if (hears?.(client, pattern) !== false) this.#deliver(client, this.#encoder.bytesFor(client.modes), length);
+  /** `contentNumber` is that of a large content, which is sent apart from its head. It is 0 for any other. */
+  #tell(clients: Few<Client>, message: Message, contentNumber: number, hears?: Hears<Client>, pattern?: string): void {
+    const encoder = this.#encoder;
+    const kind = pattern !== undefined ? 'pmessage' : message.isSharded ? 'smessage' : 'message';
+    const content = contentNumber === 0 ? undefined : message.bytes.subarray(message.at, message.at + message.length);
+    encoder.message(kind, pattern, message, content === undefined);
+    const { length } = encoder;
+    const number = content === undefined ? messageNumber(countOf(clients), length) : 0;
+    forEachMember(clients, (client) => {
+      if (hears?.(client, pattern) === false) return;
+      const { modes } = client;
+      this.#deliver(client, encoder.bytesFor(modes), length, number > 0 && modes.resp === 3 ? number + 1 : number);
+      if (content === undefined) return;
+      this.#deliver(client, content, content.length, contentNumber);
+      this.#deliver(client, lineEnd, lineEnd.length);
     });
-    this.#encoder.clear();
+    encoder.clear();
   }
 
   /** Tells all threads that a name has `count` subscribers here, after this change. */
@@ -252,30 +260,13 @@ export class Broker<Client extends Subscriber = Subscriber> {
     audience.setInterest(Interest.messages, door, this.#listeners.length > 0 || this.#joining.size > 0);
   }
 
-  #tableOf(kind: SubscriptionKind): Pick<ChurnMap<string, object>, 'has' | 'delete' | 'keys'> {
+  #tableOf(kind: SubscriptionKind): ChurnMap<string, Few<Client>> {
     if (kind === SubscriptionKind.pattern) return this.#patterns;
     return kind === SubscriptionKind.channel ? this.#channels : this.#shardChannels;
-  }
-
-  #subscribersOf(kind: SubscriptionKind, name: string): ChurnSet<Client> {
-    if (kind === SubscriptionKind.pattern) return found(this.#patterns, name, () => newPattern<Client>(name)).subscribers;
-    const channels = kind === SubscriptionKind.channel ? this.#channels : this.#shardChannels;
-    return found(channels, name, () => new ChurnSet<Client>());
   }
 }
 
 /** The channels of keyspace events begin with two underscores. */
 export function mayNameEvents(kind: SubscriptionKind, name: string): boolean {
   return kind === SubscriptionKind.pattern ? /^(?:__|_?[*?[\\])/.test(name) : kind === SubscriptionKind.channel && name.startsWith('__');
-}
-
-function found<Value extends object>(table: ChurnMap<string, Value>, name: string, make: () => Value): Value {
-  let value = table.get(name);
-  if (value === undefined) table.set(name, (value = make()));
-  return value;
-}
-
-function newPattern<Client>(name: string): Pattern<Client> {
-  const bytes = Buffer.from(name, 'latin1');
-  return { name, bytes, glob: new Glob().of(bytes), subscribers: new ChurnSet() };
 }

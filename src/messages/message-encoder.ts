@@ -13,13 +13,17 @@ export class MessageEncoder {
   readonly #sink = new BufferSink();
   readonly #writer = new ReplyWriter(this.#sink);
 
-  /** `pattern`, if there is one, is what the channel has matched. What was encoded before is not good any more. */
-  message(kind: string, pattern: Uint8Array | undefined, message: Message): void {
+  /**
+   * `pattern`, if there is one, is what the channel has matched. Unless `isWhole`, the bytes end where the content
+   * begins. What was encoded before is not good any more.
+   */
+  message(kind: string, pattern: string | undefined, message: Message, isWhole = true): void {
     const writer = this.#begin(pattern === undefined ? 3 : 4);
     writer.bulkLatin1(kind);
-    if (pattern !== undefined) writer.bulk(pattern, 0, pattern.length);
+    if (pattern !== undefined) writer.bulkLatin1(pattern);
     writer.bulk(message.channelBytes, message.channelAt, message.channelLength);
-    writer.bulk(message.bytes, message.at, message.length);
+    if (isWhole) writer.bulk(message.bytes, message.at, message.length);
+    else writer.beginBulk(message.length);
   }
 
   /** A subscription to `name` has ended; the client has `left` others of its kind. */

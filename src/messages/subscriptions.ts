@@ -7,7 +7,7 @@ export type SubscriptionKind = (typeof SubscriptionKind)[keyof typeof Subscripti
 
 /** Returns about the memory that a client's channel, pattern, tracked prefix or watched key takes, with its places in tables. */
 export function bytesOfName(name: string): number {
-  return name.length + 64;
+  return name.length + 160;
 }
 
 export class Subscriptions {

@@ -8,8 +8,10 @@
  * A reader's keys are kept by the door of the client who is told. If that is another door, the reader is a guest there.
  */
 import { ChurnMap } from '../base/churn-map.ts';
+import { countOf, type Few, hasMember, membersOf, withMember, withoutMember } from '../base/few.ts';
 import { type Audience, Interest, Topic } from '../channel/audience.ts';
 import type { TrackedKeys } from '../channel/tracked-keys.ts';
+import type { Deliver } from './broker.ts';
 import type { InOrder } from './in-order.ts';
 import { InvalidationWriter } from './invalidation-writer.ts';
 
@@ -57,7 +59,7 @@ export interface TrackingParts<Client> {
   readonly audience: Audience;
   readonly trackedKeys: TrackedKeys;
   readonly inOrder: InOrder;
-  readonly deliver: (client: Client, bytes: Uint8Array, length: number) => void;
+  readonly deliver: Deliver<Client>;
   /** Has a guest's own door call `noteBroken`. */
   readonly onBroken: (id: number) => void;
   /** Has the door in which a client of this one is a guest call `dropGuest`. */
@@ -76,8 +78,8 @@ export class Tracking<Client extends TrackedClient> {
   readonly #away = new Set<number>();
   /** The ids of connected clients whose keys were tracked. If they want it again, they are told of what they have read before. */
   readonly #former = new Set<number>();
-  /** Maps each key to the id of its one reader, or to the set of several. Readers that have gone stay until the key changes. */
-  readonly #readers = new ChurnMap<string, number | Set<number>>();
+  /** Maps each key to the ids of its readers. Readers that have gone stay until the key changes. */
+  readonly #readers = new ChurnMap<string, Few<number>>();
   /** Maps each prefix to the clients that are told, and to the keys that have changed since the last broadcast, each with the client that has changed it. */
   readonly #prefixes = new Map<string, { readonly clients: Set<Client>; readonly changed: Map<string, Client | undefined> }>();
   readonly #writer = new InvalidationWriter();
@@ -171,11 +173,7 @@ export class Tracking<Client extends TrackedClient> {
     const taken = new Map(clients.filter(({ id }) => this.#clients.has(id)).map(({ id }) => [id, [] as string[]]));
     if (taken.size === 0) return taken;
     this.#readers.forEach((readers, name) => {
-      for (const id of readers instanceof Set ? readers : [readers]) {
-        if (taken.get(id)?.push(name) === undefined) continue;
-        if (readers instanceof Set && readers.size > 1) this.itemCount -= Number(readers.delete(id));
-        else this.#forget(name);
-      }
+      for (const id of membersOf(readers)) if (taken.get(id)?.push(name) !== undefined) this.#removeReader(id, name);
     });
     return taken;
   }
@@ -263,11 +261,16 @@ export class Tracking<Client extends TrackedClient> {
     if (!isTracked || readers !== undefined) this.#parts.trackedKeys.remove(this.#parts.door, name);
     if (!isTracked) return;
     const { id } = client;
-    if (readers === id || (readers instanceof Set && readers.has(id))) return;
-    if (readers === undefined) this.#readers.set(name, id);
-    else if (readers instanceof Set) readers.add(id);
-    else this.#readers.set(name, new Set([readers, id]));
+    if (hasMember(readers, id)) return;
+    this.#readers.set(name, withMember(readers, id));
     this.itemCount++;
+  }
+
+  #removeReader(id: number, name: string): void {
+    const readers = this.#readers.get(name)!;
+    if (countOf(readers) === 1) return void this.#forget(name);
+    this.itemCount--;
+    return this.#readers.set(name, withoutMember(readers, id)!);
   }
 
   /**
@@ -309,7 +312,7 @@ export class Tracking<Client extends TrackedClient> {
     if (readers === undefined) return noClients;
     this.#readers.delete(name);
     this.#parts.trackedKeys.remove(this.#parts.door, name);
-    const ids = readers instanceof Set ? [...readers] : [readers];
+    const ids = membersOf(readers);
     this.itemCount -= ids.length;
     if (this.#readers.size === 0) this.#forgetFormer();
     return ids.map((id) => this.#clients.get(id)).filter((client) => client?.modes.tracking?.isBroadcast === false) as Client[];

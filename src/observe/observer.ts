@@ -71,6 +71,7 @@ export class Observer {
     this.#sampler.sample(nowMs);
     for (let period = 0; period < periodCount; period++) this.requests.tick();
     this.noteWaits(nowMs);
+    if (periodCount === 1) this.#process.helpers.get(nowMs);
     if (nowMs < this.#logLookDueMs) return;
     this.#logLookDueMs = nowMs + logLookMs;
     if (this.#source.config.values.appendonly) void this.logSizes.look(this.#logDirectory);

@@ -3,18 +3,21 @@
  * where it is, with its expiry, its type, and how much it is used; nobody is told, since nothing has changed.
  */
 import {
-  coldFlag, coldPlaceBytes, expiryOf, expiryOwner, fieldExpiryFlag, isBlessed, isCold, isCompressed, keyLength, keyOffset, encodingOf, newEntry,
-  outsideFlag, ownExpiryFlag, setEncoding, sizeBits, typeOf, typeOfKey, valueLength, ValueType, writeColdPlace, writeKey,
+  coldFlag, coldPlaceBytes, expiryOf, expiryOwner, fieldExpiryFlag, isBlessed, isCold, isCompressed, keyLength,
+  keyOffset, encodingOf, newColdEntry, ownExpiryFlag, setEncoding, typeOf, typeOfKey, valueLength, ValueType,
+  writeColdPlace,
 } from '../keyspace/entry.ts';
 import { chargeTo } from '../keyspace/accounts.ts';
 import { coldBytesMin } from '../keyspace/candidates.ts';
 import { changeMark, replacement } from '../keyspace/change-mark.ts';
 import { expandedBytes } from '../keyspace/expanded-bytes.ts';
+import { unflatten } from '../keyspace/flat-form.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
+import { NewString } from '../keyspace/new-string.ts';
 import { readCold } from '../keyspace/read-cold.ts';
-import { type Arena, ArenaFullError } from '../memory/arena.ts';
+import { hasFlatForm } from '../keyspace/value-view.ts';
+import { ArenaFullError } from '../memory/arena.ts';
 import { activeTimesOf, setActiveTimes, splitColdRecord, writeActiveTimes } from './rdb/active-times.ts';
-import { RdbReader } from './rdb/rdb-reader.ts';
 import { RdbWriter } from './rdb/rdb-writer.ts';
 import { type RestoreTarget, restoreValue, writeValue } from './rdb/value-codec.ts';
 
@@ -26,6 +29,7 @@ const mostBlocks = 16_384;
 const keptBytes = 2 ** 20;
 
 let writer = new RdbWriter();
+const restored = new NewString();
 
 /**
  * Whether a value of at least `fromBytes` may go to disk. Collections with elements that expire stay, since those are looked at all the
@@ -72,16 +76,6 @@ export function coldRecordOf(keyspace: Keyspace, entry: number): Buffer {
   return writer.view();
 }
 
-/** Returns a cold entry for the key of another, in no table yet and without a value. Throws ArenaFullError. */
-export function newColdEntry(arena: Arena, entry: number, inlineBytes: number): number {
-  const keyBytes = keyLength(arena, entry);
-  const fresh = newEntry(arena, keyBytes, inlineBytes, expiryOf(arena, entry));
-  writeKey(arena, fresh, arena.u8, keyOffset(arena, entry), keyBytes);
-  const { i32 } = arena;
-  i32[fresh * 2] = (i32[fresh * 2]! & sizeBits) | (i32[entry * 2]! & ~(sizeBits | outsideFlag)) | coldFlag;
-  return fresh;
-}
-
 /** Brings a value back if it is compressed or on disk. Returns its entry. Throws ColdReadError or ArenaFullError; nothing has changed then. */
 export function comeBack(keyspace: Keyspace, db: number, slot: number, entry: number): number {
   return isCold(keyspace.arena, entry) ? bringBack(keyspace, db, slot, entry) : entry;
@@ -90,8 +84,8 @@ export function comeBack(keyspace: Keyspace, db: number, slot: number, entry: nu
 function bringBack(keyspace: Keyspace, db: number, slot: number, entry: number): number {
   const { arena, compressed } = keyspace;
   const { originals } = keyspace.unlinked;
-  const { times, value } = splitColdRecord(readCold(keyspace, entry));
-  const restore = isCompressed(arena, entry) && typeOfKey(arena, entry) === ValueType.hash ? restorePackedHash : restoreValue;
+  const isFlat = isCompressed(arena, entry) && hasFlatForm(keyspace, entry);
+  const record = isFlat ? undefined : splitColdRecord(readCold(keyspace, entry));
   if (isCompressed(arena, entry)) compressed.addTo('decompressions', 1);
   const encoding = encodingOf(arena, entry);
   const { flag } = expiryOwner;
@@ -99,12 +93,13 @@ function bringBack(keyspace: Keyspace, db: number, slot: number, entry: number):
   if (originals.areKept) originals.list.push({ db, slot, entry });
   try {
     return unnoticed(db, () => {
-      const warm = restore(value, {
+      const target = {
         keyspace, db, slot, key: arena.u8, keyAt: keyOffset(arena, entry), keyBytes: keyLength(arena, entry), expiry: expiryOf(arena, entry), old: entry,
-      });
+      };
+      const warm = record === undefined ? restoreFlat(target) : restoreValue(record.value, target);
       // A string that was made by APPEND is told from others.
       if (typeOf(arena, warm) === ValueType.string) setEncoding(arena, warm, encoding);
-      setActiveTimes(keyspace, warm, times);
+      setActiveTimes(keyspace, warm, record?.times ?? []);
       return warm;
     });
   } catch (error) {
@@ -115,11 +110,19 @@ function bringBack(keyspace: Keyspace, db: number, slot: number, entry: number):
   }
 }
 
-/** The listpack has never left memory, so it is not checked again. */
-function restorePackedHash(value: Uint8Array, { keyspace, db, slot, key, keyAt, keyBytes, expiry, old }: RestoreTarget): number {
-  const entry = keyspace.prepare(key, keyAt, keyBytes, ValueType.hash, expiry);
+/** The value has never left memory, so it is not checked again, and takes the form that it had. */
+function restoreFlat({ keyspace, db, slot, key, keyAt, keyBytes, expiry, old }: RestoreTarget): number {
+  const type = typeOfKey(keyspace.arena, old);
+  if (type === ValueType.string) {
+    const text = keyspace.compressed.read(old);
+    restored.into(db, slot, old).under(key, keyAt, keyBytes).of(text, 0, text.length, 0, expiry);
+    const entry = keyspace.strings.put(restored);
+    restored.of(key, 0, 0, 0);
+    return entry;
+  }
+  const entry = keyspace.prepare(key, keyAt, keyBytes, type, expiry);
   try {
-    keyspace.hashes.takeBack(entry, new RdbReader(value, 1, value.length - 1).string());
+    unflatten(keyspace, old, entry);
   } catch (error) {
     keyspace.discard(entry);
     throw error;

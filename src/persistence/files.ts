@@ -36,7 +36,7 @@ export type OpenMode = 'read' | 'readDirect' | 'write' | 'create';
 const flags = { read: 'r', readDirect: fs.constants.O_RDONLY | fs.constants.O_DIRECT, write: 'r+', create: 'w' } as const;
 
 export const diskFiles: Files = {
-  open: (path, mode) => fs.openSync(path, flags[mode], 0o644),
+  open: (path, mode) => fs.openSync(path, flags[mode], 0o640),
   close: (file) => fs.closeSync(file),
   read: (file, target, offset, length, position) => fs.readSync(file, target, offset, length, position),
   write: (file, source, offset, length, position) => fs.writeSync(file, source, offset, length, position),

@@ -9,6 +9,7 @@ import { KeyLoader, type KeyTarget } from './key-loader.ts';
 import { commandsOfDefinitions } from './rdb/index-definitions.ts';
 import type { LeftOut } from './rdb/left-out.ts';
 import { RdbFile, type RdbKey } from './rdb/rdb-file.ts';
+import { valkeyEnvelope } from './rdb/rdb-types.ts';
 import { useWords } from './use-words.ts';
 
 export interface RdbAofOptions {
@@ -38,7 +39,7 @@ export class RdbAofReader extends AofReader {
   }
 
   static begins(reader: AofReader): boolean {
-    return reader.startsWith('REDIS') || reader.startsWith('VALKEY');
+    return ['REDIS', 'VALKEY', valkeyEnvelope].some((magic) => reader.startsWith(magic));
   }
 
   keyLoader(target: KeyTarget): KeyLoader {

@@ -80,6 +80,10 @@ export function targetError(text: string): string {
 export const rangesMissing = 'ERR missing ranges argument';
 export const badRangeCount = 'ERR invalid number of ranges';
 
+export function slotImportedHere(slot: number): string {
+  return `ERR the slot ${slot} is being imported by this node`;
+}
+
 export function slotServedHere(slot: number): string {
   return `ERR the slot ${slot} is served by this node`;
 }

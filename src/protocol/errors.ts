@@ -141,9 +141,6 @@ export const fieldsetMismatch = 'ERR value count does not match fieldset field c
 export const fieldsetsTooLarge = 'ERR the fieldsets of this connection are too large';
 export const keepTtlConflict = 'ERR Only one of EX, PX, EXAT, PXAT or KEEPTTL arguments can be specified';
 
-/** Says that a word is none of this command, though another one has it. */
-export const unfitArgument = 'ERR unknown argument';
-
 export function unknownArgument(argument: string): string {
   return `ERR unknown argument: ${cString(argument, Infinity)}`;
 }

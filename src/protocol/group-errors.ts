@@ -3,7 +3,6 @@ export const noGroup = 'ERR This server is not a member of a group';
 export const replicaofInGroup = 'ERR REPLICAOF not allowed in a group.';
 export const failoverInGroup = 'ERR FAILOVER not allowed in a group. Use GROUP FAILOVER command instead.';
 export const noSharedSettings = 'ERR The group has not formed yet, or each member has its own users and directives (group-settings)';
-export const earlierPrimary = 'ERR The primary is of a release that cannot apply files: upgrade it first';
 export const malformedDeclaration = 'ERR Malformed declaration';
 export const unreadableFiles = (reason: string): string => `ERR The files cannot be read, so nothing was applied: ${reason}`;
 export const malformedStatus = 'ERR Malformed status of a group member';
@@ -59,7 +58,7 @@ export function foreignData(name: string, theirId: string, id: string): string {
   return `MASTERDOWN ${name} has come back with data of the group ${theirId}, and this is the group ${id}. Restore its own data there, or use GROUP FAILOVER FORCE on the member that is to lead`;
 }
 
-/** Returns why a member does not count. An id is absent where the group is of an earlier release. */
+/** Returns why a member does not count. An id is absent in the files of an earlier release. */
 export function ofOtherGroup(theirId: string | undefined, id: string | undefined): string {
   const [theirs, own] = [theirId, id].map((each) => (each === undefined ? 'an earlier group' : `the group ${each}`));
   return `its files are of ${theirs}, and those here of ${own}: start the member that has the wrong ones on an empty directory`;

@@ -9,6 +9,7 @@
 import { assert } from '../base/assert.ts';
 import { viewOf } from '../base/byte-views.ts';
 import { copyBytes, copyUnshared } from '../base/copy-bytes.ts';
+import { shrinkRing } from '../base/system-memory.ts';
 import { DOUBLE_TEXT_BYTES_MAX, writeDouble } from '../base/format-double.ts';
 import { copyWords, WordCopier, WORDS_MOST_BYTES } from '../base/word-copier.ts';
 import { growBuffer } from './buffer-sink.ts';
@@ -52,6 +53,7 @@ const { latin1Write } = Buffer.prototype as unknown as {
 const LOOP_MOST_CHARACTERS = 40;
 
 const SCRATCH_BYTES = 16 * 1024;
+const FREED_BYTES = 4 * 1024 * 1024;
 
 const noBytes = new Uint8Array(0);
 const doubleText = new Uint8Array(DOUBLE_TEXT_BYTES_MAX);
@@ -175,6 +177,11 @@ export class ReplyWriter {
     copyWords(view, pos, source.view, offset, length);
     this.pos = writeLineEnd(view, pos + length);
     return undefined;
+  }
+
+  /** Begins a bulk string, whose bytes and line end follow by `raw`. */
+  beginBulk(length: number): void {
+    this.#header(BULK, length);
   }
 
   /** Writes a text as UTF-8. */
@@ -335,21 +342,21 @@ export class ReplyWriter {
     const { bytes, pos } = this;
     this.#resume(handle);
     this.array(n);
-    this.raw(bytes, 0, pos);
+    this.#addCollected(bytes, pos);
   }
 
   closeMap(handle: DeferredReply, n: number): void {
     const { bytes, pos } = this;
     this.#resume(handle);
     this.map(n);
-    this.raw(bytes, 0, pos);
+    this.#addCollected(bytes, pos);
   }
 
   closeSet(handle: DeferredReply, n: number): void {
     const { bytes, pos } = this;
     this.#resume(handle);
     this.set(n);
-    this.raw(bytes, 0, pos);
+    this.#addCollected(bytes, pos);
   }
 
   /** Drops the elements, for example to answer with an error instead. */
@@ -360,6 +367,12 @@ export class ReplyWriter {
   /** Drops deferred arrays that a command has left open because it was interrupted. */
   endAllDeferred(): void {
     while (this.#deferredCount > 0) this.#resume(this.#deferredCount as DeferredReply);
+  }
+
+  /** The pages of a large array go back at once: a copier may keep it from being collected. */
+  #addCollected(bytes: Uint8Array, length: number): void {
+    this.raw(bytes, 0, length);
+    if (bytes.length >= FREED_BYTES) shrinkRing(bytes, 0);
   }
 
   #resume(handle: DeferredReply): void {

@@ -62,6 +62,11 @@ export class RequestParser {
     this.#limits = limits;
   }
 
+  /** Frees the table of a command with very many arguments that is over. */
+  shrink(): void {
+    if (this.#expected === 0) this.#shrinkFor(0);
+  }
+
   /** The least number of bytes of the command that has begun, whether or not its argument's length is known. */
   get openBytes(): number {
     return Math.max(this.neededBytes, this.#position);

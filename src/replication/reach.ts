@@ -41,9 +41,9 @@ export interface Evidence {
   readonly isIntact: boolean;
   /** The copy id under which it has synced all that it acknowledged before its restart; '' if there is none. */
   readonly syncedCopyId: string;
-  /** The copy id under which it had saved all that it acknowledged as a primary. Earlier releases do not tell. */
+  /** The copy id under which it had saved all that it acknowledged as a primary. */
   readonly savedCopyId?: string;
-  /** Whether it is empty because its files were damaged. Earlier releases do not tell. */
+  /** Whether it is empty because its files were damaged. */
   readonly isDamaged?: boolean;
 }
 

@@ -7,8 +7,8 @@
  */
 import { receivedFirstBytes, receivedKeptBytes, receivedPieceBytes } from '../base/capacities.ts';
 import { copyBytes, copyUnshared } from '../base/copy-bytes.ts';
-import { noteGarbage } from '../base/large-garbage.ts';
-import { memoryReturn, wantHugePages } from '../base/system-memory.ts';
+import { addPool, freeBuffer, type Pool } from '../base/spare-memory.ts';
+import { shrinkRing, wantHugePages } from '../base/system-memory.ts';
 import { equalsIgnoreCase, wordBytes } from '../protocol/ascii.ts';
 import type { Request } from '../protocol/request.ts';
 import { ParseStatus, RequestParser } from '../protocol/request-parser.ts';
@@ -45,7 +45,7 @@ export interface StreamOptions<Routing> {
 }
 
 export interface Piece<Routing> {
-  /** The bytes of the commands; valid until the next `push`. */
+  /** The bytes of the commands; valid until the next `push` or `rest`. */
   readonly bytes: Uint8Array;
   /** All of the memory in which they lie. A parser keeps its view of that from piece to piece. */
   readonly memory: Uint8Array;
@@ -54,7 +54,7 @@ export interface Piece<Routing> {
   readonly routing: Routing | undefined;
 }
 
-export class ReceivedStream<Routing = never> {
+export class ReceivedStream<Routing = never> implements Pool {
   readonly #parser = new RequestParser(internalRequestLimits);
   #bytes = sharedBytes(receivedFirstBytes);
   /** The bytes from `#start` to `#end` have come and are in no piece yet. Up to `#parsed` they are whole commands. */
@@ -74,6 +74,7 @@ export class ReceivedStream<Routing = never> {
     this.#question = wordBytes(question);
     this.#databaseCount = databaseCount;
     this.#parser.authenticated = true;
+    addPool(this);
   }
 
   /** Whether much waits for the end of a command or transaction. Until then `push` never throws for a small chunk. */
@@ -89,6 +90,20 @@ export class ReceivedStream<Routing = never> {
     if (this.#end + length > this.#bytes.length || this.#start > heldBytes * 8) this.#makeRoom(length);
     copyUnshared(this.#bytes, this.#end, chunk, start, length);
     this.#end += length;
+  }
+
+  /** Notes that nobody needs the pieces so far any more, so that the memory of a large one is freed. */
+  rest(): void {
+    this.push(this.#bytes, 0, 0);
+  }
+
+  /** Frees the memory of a stream that is over. */
+  free(): void {
+    freeBuffer(this.#bytes);
+  }
+
+  dropUnused(): void {
+    shrinkRing(this.#bytes.subarray(this.#end));
   }
 
   /** Returns the next piece that has come completely. Throws if the bytes are no commands, or none that can be executed here. */
@@ -163,9 +178,7 @@ export class ReceivedStream<Routing = never> {
     if (needed > old.length || isWasteful) {
       this.#bytes = sharedBytes(isWasteful ? receivedKeptBytes : Math.min(memoryBytesMax, Math.max(needed + Math.min(needed, receivedKeptBytes / 2), old.length * 2)));
       copyBytes(this.#bytes, 0, old, this.#start, kept);
-      // Workers may keep it from being collected.
-      if (old.length > receivedKeptBytes) memoryReturn()?.(old.buffer as SharedArrayBuffer, 0, old.length);
-      noteGarbage(old.length);
+      freeBuffer(old);
     } else if (kept > 0) {
       old.copyWithin(0, this.#start, this.#end);
     }

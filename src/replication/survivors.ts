@@ -18,7 +18,6 @@ export interface Survivor {
   readonly offset: number;
   /** Whether its data is what its append-only files had at its start. */
   readonly isFromLog: boolean;
-  /** Earlier releases show none. */
   readonly evidence?: Evidence | undefined;
 }
 
@@ -70,7 +69,7 @@ export function byMerits<Item extends { readonly name: string }>(items: readonly
   });
 }
 
-/** Where some keys are in files that do not say how far they reach, all are ranked as by the releases that wrote those, and that may still be running. */
+/** Where some keys are in files that do not say how far they reach, no reach counts in the ranking. */
 function ranked(survey: Survey, survivors: readonly Survivor[]): Survivor[] {
   const areComparable = survivors.every(({ hasKeys, evidence }) => !hasKeys || evidence?.reach !== undefined);
   return byMerits(survivors, (survivor) => {

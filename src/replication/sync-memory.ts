@@ -33,7 +33,12 @@ export function restartBacklogBytes(usedBytes: number, maxmemory: number, limitB
   return Math.max(1, Math.floor(bytes / mib)) * mib;
 }
 
+/** Returns the most of the stream that a primary which is short of memory keeps for a replica. */
+export function owedBytesMax(limitBytes: number, hasCaughtUp: boolean): number {
+  return limitBytes / (hasCaughtUp ? 16 : 4);
+}
+
 /** Whether a primary can keep `owedBytes` of the stream for a replica that is catching up. */
 export function canKeep(owedBytes: number, availableBytes: number, limitBytes: number): boolean {
-  return owedBytes < limitBytes / 4 && availableBytes > owedBytes / 4;
+  return owedBytes < owedBytesMax(limitBytes, false) && availableBytes > owedBytes / 4;
 }

@@ -5,11 +5,14 @@
 import { assert } from '../base/assert.ts';
 import type { Clock } from '../base/clock.ts';
 import { Interest } from '../channel/audience.ts';
+import { NewsKind } from '../channel/news.ts';
 import { type Question, Questioner } from '../channel/question.ts';
 import { oom } from '../protocol/errors.ts';
 import type { Call } from '../commands/call/call.ts';
 import { CommandFlag, mayWrite } from '../commands/table/command.ts';
-import { arityOf, flagsOf, lookupForClient, lookupSubcommand, Place, placeOf } from '../commands/table/table.ts';
+import {
+  arityOf, flagsOf, hasExtraWord, lookupForClient, lookupSubcommand, Place, placeOf,
+} from '../commands/table/table.ts';
 import { refusalOfScriptWrite } from '../commands/transactions/script-writes.ts';
 import { WholeEffects } from '../effects/whole-effects.ts';
 import type { ResultUse } from '../lua/call-forms.ts';
@@ -343,7 +346,9 @@ export class CommandCaller {
   /** Shows the command to those who watch what clients execute. */
   #show(): void {
     const request = this.#request;
-    this.#call.news?.to(this.#call.control.audience.doorsWith(Interest.commands)).scriptCall(this.#call.db, Array.from({ length: request.argc }, (_, i) => quotedText(request.text(i))).join(' '));
+    const command = Array.from({ length: request.argc }, (_, i) => quotedText(request.text(i))).join(' ');
+    const { news, control, db } = this.#call;
+    news?.to(control.audience.doorsWith(Interest.commands)).text(NewsKind.scriptCall, command, db);
   }
 
   /** Returns the id of the command that the arguments name. */
@@ -352,7 +357,7 @@ export class CommandCaller {
     const id = this.#idOf(argc);
     if (id < 0 || (placeOf[id] === Place.container && argc > 1)) throw new CallRefusal(errors.unknownCommand);
     request.id = id;
-    if (!hasArity(arityOf[id]!, argc)) throw new CallRefusal(errors.wrongArity);
+    if (!hasArity(arityOf[id]!, argc) && !hasExtraWord(id, request)) throw new CallRefusal(errors.wrongArity);
     return id;
   }
 

@@ -133,12 +133,15 @@ export class Scripts implements ScriptRunner {
     const digest = digestOf(text);
     try {
       const compiled = this.#compiledByDigest.get(digest) ?? this.#engine.compile(digest, text);
+      const isNew = this.#parts.store.missingOf([digest]).length > 0;
       if (!this.#parts.store.add(digest, { text, traits: traits | compiled.traits })) {
         call.fail(scriptErrors.scriptsFull);
         return undefined;
       }
-      this.#keep(digest, compiled);
       const script = { compiled, useSlot: this.#parts.store.useSlotOf(digest) };
+      // Compiled code takes some 20 KB, and many scripts are only loaded, or evaluated once.
+      if (isNew || traits === ScriptTrait.loaded) return script;
+      this.#keep(digest, compiled);
       this.#byDigest.set(digest, script);
       this.#byText.set(text, script);
       return script;

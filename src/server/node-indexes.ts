@@ -54,10 +54,10 @@ export class NodeIndexes implements Indexes {
     }
   }
 
-  async execute(commands: readonly (readonly string[])[]): Promise<void> {
-    const client = new InternalClient(this.#host.door);
+  async execute(commands: readonly (readonly string[])[], db = 0): Promise<unknown> {
+    const client = new InternalClient(this.#host.door, { db });
     try {
-      await client.execute(Buffer.concat(commands.map((words) => encodeWords(words.map((word) => Buffer.from(word, 'latin1'))))));
+      return await client.execute(Buffer.concat(commands.map((words) => encodeWords(words.map((word) => Buffer.from(word, 'latin1'))))));
     } finally {
       client.close();
     }

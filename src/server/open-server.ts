@@ -5,8 +5,8 @@
 import { join, resolve } from 'node:path';
 import { setImmediate as nextTurn, setTimeout as delay } from 'node:timers/promises';
 import type { Piscina } from 'piscina';
-import { effectLogBytes } from '../base/capacities.ts';
 import { Clock } from '../base/clock.ts';
+import { processLimitBytes } from '../base/host-limits.ts';
 import { fileChangesEnded } from '../base/durable-file.ts';
 import type { ServerLogger } from '../base/server-logger.ts';
 import { freeStartGarbage } from '../base/thread-start.ts';
@@ -38,6 +38,8 @@ import { limitClients, openFilesMax } from './descriptor-limit.ts';
 import { ClientEviction } from './doors/client-eviction.ts';
 import { checkClusterDirectives } from './cluster/cluster-directives.ts';
 import { listenToBell, openWire } from './open-wire.ts';
+import { filesOf, moveOutdatedLogs } from './persistence/unloaded-files.ts';
+import { effectLogBytesWithin, ProcessLimit } from './process-limit.ts';
 import { SecretWatch } from './secret-watch.ts';
 import { makeServer, type Server } from './server.ts';
 import { followSettings } from './settings.ts';
@@ -79,7 +81,8 @@ export async function openServer(
   checkArchiveDirectives(values);
   const clock = new Clock();
   const logControl = LogControl.create(values.appendfsync);
-  const logs = Array.from({ length: values.shards }, () => EffectLog.create(effectLogBytes, logControl).withChecksums());
+  const logBytes = effectLogBytesWithin(processLimitBytes(values['maxmemory-process']), values.shards);
+  const logs = Array.from({ length: values.shards }, () => EffectLog.create(logBytes, logControl).withChecksums());
   const coldDirectory = values['cold-directory'] === '' ? undefined : resolve(values.dir, values['cold-directory']);
   if (coldDirectory !== undefined) await attempt(`write to cold-directory ${coldDirectory}`, () => prepareColdDirectory(coldDirectory));
   const doorCount = doorThreadCount(values) + 1;
@@ -102,6 +105,11 @@ export async function openServer(
   door.loading = true;
   doors.open();
   await threads.open(wire);
+  const eviction = new ClientEviction(node);
+  const processLimit = new ProcessLimit({ host: node, clients: eviction });
+  config.onChange(['maxmemory-process'], () => processLimit.look());
+  processLimit.look();
+  processLimit.setResting(false);
   const tls = new TlsConfiguration(node, (settings) => {
     listeners.useTls(settings);
     doors.each('confirm');
@@ -125,6 +133,10 @@ export async function openServer(
   await groupMembership.open();
   const opening = `open the append only files in ${join(values.dir, values.appenddirname)}`;
   if (values.appendonly) await attempt(opening, () => persistence.lock());
+  if (values.appendonly && !config.isGiven('appendonly')) {
+    // The lock is a file in the directory that is moved.
+    await attempt(opening, async () => (await moveOutdatedLogs(logger, filesOf(values))) && persistence.lock());
+  }
   const loading = attempt(opening, () => {
     replication.recall();
     return persistence.open(groupMembership.hasOtherCopies || membership.hasOtherCopies);
@@ -157,8 +169,8 @@ export async function openServer(
     persistence.everySecond();
     void server.indexes.everySecond();
     news.everySecond();
+    processLimit.look();
   };
-  const eviction = new ClientEviction(node);
   const backgroundShare = new BackgroundShare(node);
   const sample = (periodCount: number): void => {
     node.disk.sample();
@@ -172,12 +184,14 @@ export async function openServer(
   };
   const setRestMs = (restMs: number): void => {
     pool.control.locks.owners.setRestMs(restMs);
+    processLimit.setResting(restMs > 0);
     if (wire !== undefined) wire.yieldsEachTurn = restMs > 0;
   };
   const pulse = new Pulse({ clock, sample, everySecond, hasNews: () => news.take(), setRestMs });
   config.onChange(Object.keys(values) as OptionName[], () => pulse.wake());
   const stopTimers = (): void => {
     pulse.stop();
+    processLimit.stop();
     server.keyWindows.end();
     // The later steps still ask whether the node is stuck, and whether its disk hangs.
     setInterval(() => [node.disk, node.stuckShards].forEach((monitor) => monitor.sample()), samplePeriodMs);

@@ -34,6 +34,7 @@ export async function runNode(
 ): Promise<void> {
   const { logfile, loglevel } = config.values;
   const logger = new ServerLogger({ level: loglevel, path: logfile === '' ? '' : resolve(logfile) });
+  logger.hidesUserData = config.values['hide-user-data-from-log'];
   for (const warning of warnings) logger.warning(warning);
   await new NodeProcess(config, logger).run(threads);
 }
@@ -114,7 +115,7 @@ class NodeProcess {
 
   /** Runs the steps of a stop. While data is being loaded there are none: nothing has been written, so there is nothing to wait for. */
   async #stopInOrder(forced: boolean): Promise<boolean> {
-    this.#supervisor.stopping();
+    this.#supervisor.beginsToStop();
     const outcome = await runShutdown(this.#opened?.stopSteps(forced) ?? [], this.#logger, () => this.#isStuck());
     if (!outcome.isComplete) {
       this.#opened?.server.replication.end.goOn();
@@ -123,6 +124,7 @@ class NodeProcess {
       this.#supervisor.goesOn();
       return false;
     }
+    this.#supervisor.ends();
     if (this.#pidFile !== undefined) removePidFile(this.#pidFile, process.pid);
     this.#logger.warning(byeLine);
     this.#logger.drain();

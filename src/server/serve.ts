@@ -18,8 +18,8 @@ import { fitToNode, fitToWitness } from './node-limits.ts';
 import { doorThreadCount } from './doors/door-count.ts';
 import { rehearses } from './rehearsal/rehearsal-length.ts';
 import { sizeFilePool } from './threads/file-pool.ts';
+import { keepsAllWorkers } from './threads/first-workers.ts';
 import { startPrepared } from './threads/start-thread.ts';
-import { workersAtRest } from './threads/thread-rule.ts';
 import { enterDirectory } from './threads/working-directory.ts';
 
 type RunCommandLine = Extract<CommandLine, { action: 'run' }>;
@@ -40,7 +40,7 @@ export async function serve(commandLine: RunCommandLine): Promise<void> {
   sizeFilePool(shards, config.values['cluster-enabled'] || config.values.group.length > 0);
   enterDirectory(dir);
   config.onChange(['dir'], (values) => enterDirectory(values.dir));
-  const wanted = config.values['io-threads-always-active'] ? shards : workersAtRest(shards);
+  const wanted = keepsAllWorkers(config.values) ? shards : 1;
   const length = isSmall(config.values) ? 0 : wanted;
   const threads = Array.from({ length }, () => startPrepared('shard', rehearses(config.values)));
   // Failures are handled when the node takes these threads.

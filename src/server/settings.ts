@@ -38,6 +38,7 @@ export function followSettings({ node, services, slotStatistics, keyWindows }: C
   renameForClients(node.config.commandNames);
   node.config.onIgnored = (text) => logger.warning(text);
   node.setting(Setting.activeExpire, 1);
+  node.setting(Setting.allCold, Number(process.env['TESSERA_COMPRESS_ALL'] === 'yes'));
   node.setting(Setting.clusterEnabled, node.config.values['cluster-enabled'] ? 1 : 0);
   const follow = (names: readonly OptionName[], apply: (values: ConfigValues) => void): void => {
     apply(node.config.values);
@@ -106,6 +107,7 @@ export function followSettings({ node, services, slotStatistics, keyWindows }: C
     'connections-per-second-per-address', 'commands-per-second-per-address', 'commands-per-second-per-user', 'beyond-rates',
   ], () => node.setting(Setting.eventClasses, services.heedConfig()));
   follow(['loglevel'], (values) => logger.setLevel(values.loglevel));
+  follow(['hide-user-data-from-log'], (values) => (logger.hidesUserData = values['hide-user-data-from-log']));
 }
 
 /** Sets maxmemory. */

@@ -5,9 +5,9 @@ import type { ColdPlace } from '../cold/cold-record.ts';
 import type { Call } from '../commands/call/call.ts';
 import { leavesValues, type ShardCommand } from '../commands/table/command.ts';
 import { flagsOf, rows } from '../commands/table/table.ts';
-import { hasLargeCompressed } from '../keyspace/compressed-values.ts';
 import { isCold, isCompressed, isOnDisk, readColdPlace } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
+import { hasSlowValues, hasValuesOnDisk } from '../keyspace/read-cold.ts';
 import { Request } from '../protocol/request.ts';
 import { keysOf } from '../commands/call/call-keys.ts';
 
@@ -16,11 +16,6 @@ const bytesPerElement = 16;
 
 const place: ColdPlace = { segment: 0, offset: 0, length: 0 };
 const request = new Request();
-
-/** Whether a single value of a shard may take long to come back. */
-export function hasSlowValues(keyspace: Keyspace): boolean {
-  return hasLargeCompressed(keyspace.arena) || hasValuesOnDisk(keyspace);
-}
 
 /** Whether an entry, which may be 0, has its value on disk and not in the system's page cache. */
 export function needsDisk({ settings }: Control, { arena, cold }: Keyspace, entry: number): boolean {
@@ -58,10 +53,6 @@ export class ColdWork {
     if (isCompressed(arena, entry)) return keyspace.compressed.plainBytes(entry);
     return !this.isPrefetched && needsDisk(call.control, keyspace, entry) ? Infinity : readColdPlace(arena, entry, place).length;
   }
-}
-
-function hasValuesOnDisk({ cold }: Keyspace): boolean {
-  return cold !== undefined && cold.valueCount > 0;
 }
 
 function hasCompressed({ compressed }: Keyspace): boolean {

@@ -4,11 +4,15 @@
  *
  * Blocks that do not move can keep slabs sparse. So what a pass has failed to gain does not count for a long while.
  *
+ * Near the limit of the process (server/process-limit.ts) a pass begins sooner, also with `activedefrag no`, and once
+ * memory is short it does not rest.
+ *
  *   root words 104 to 113, as float64    State
  */
 import type { Clock } from '../base/clock.ts';
 import type { Step } from '../base/step.ts';
 import { type Control, Setting } from '../channel/control.ts';
+import { Pressure } from '../channel/process-memory.ts';
 import { Counter, type ShardStats } from '../channel/shard-stats.ts';
 import { KeyMover } from '../keyspace/key-mover.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
@@ -36,6 +40,15 @@ const smallGainBytes = 512 * 1024;
 const pauseMs = 3000;
 /** A step that was preempted seems long. It counts as at most so much longer than planned. */
 const overrunMsMax = 1;
+
+/** Near the limit of the process, a pass begins at this fragmentation in percent, and at this much in all shards. */
+export const tightPercent = 4;
+export const tightIgnoredBytes: number = 2 ** 20;
+
+/** Returns the fragmentation that the last pass has not failed to gain. This can be asked without the lock. */
+export function compactableBytes(arena: Arena): number {
+  return Math.max(0, arena.fragmentedBytes - arena.f64[(arena.rootIndex + stateWord) / 2 + State.stuckBytes]!);
+}
 
 export interface CompactionParts {
   readonly keyspaces: readonly Keyspace[];
@@ -71,10 +84,16 @@ export class Compaction {
     return this.#isRunning() || this.#wantedPercent() > 0;
   }
 
+  /** Whether the process is short of memory, so that writes are about to wait for the pass. */
+  get isUrgent(): boolean {
+    return this.#parts.control.memory.process.pressure >= Pressure.short;
+  }
+
   /** The time until the next step of the running pass; Infinity if there is none. This can be asked without the lock. */
   get restMs(): number {
     const { stats, clock, rest } = this.#parts;
     const percent = stats.get(Counter.defragPercent);
+    if (percent > 0 && this.isUrgent) return 0;
     return percent > 0 ? Math.max(0, rest.fromMs + (rest.tookMs * 100) / percent - clock.uptimeMs()) : Infinity;
   }
 
@@ -90,7 +109,7 @@ export class Compaction {
     if (this.restMs > 0) return;
     const fromMs = clock.uptimeMs();
     const stepMs = this.#settings[Setting.defragStepUs]! / 1000;
-    const isOn = this.#settings[Setting.defrag] === 1;
+    const isOn = this.#isOn();
     const hasMore = isOn && this.#move(step);
     const tookMs = Math.min(clock.uptimeMs() - fromMs, stepMs + overrunMsMax);
     rest.fromMs = fromMs;
@@ -103,24 +122,39 @@ export class Compaction {
     return this.#parts.stats.get(Counter.defragPercent) > 0;
   }
 
+  #isTight(): boolean {
+    return this.#parts.control.memory.process.pressure !== Pressure.none;
+  }
+
+  #isOn(): boolean {
+    return this.#settings[Setting.defrag] === 1 || this.#isTight();
+  }
+
+  #lowerPercent(): number {
+    return Math.min(this.#settings[Setting.defragThresholdLower]!, this.#isTight() ? tightPercent : Infinity);
+  }
+
   /** Returns the share of time that the present fragmentation calls for, or 0. */
   #wantedPercent(): number {
     const settings = this.#settings;
     const { usedBytes, reservedBytes } = this.#arena;
-    const lower = settings[Setting.defragThresholdLower]!;
-    if (settings[Setting.defrag] !== 1 || (reservedBytes - usedBytes) * 100 <= usedBytes * lower) return 0;
+    const lower = this.#lowerPercent();
+    const ignoredBytes = Math.min(settings[Setting.defragIgnoredBytes]!, this.#isTight() ? tightIgnoredBytes : Infinity);
+    if (!this.#isOn() || (reservedBytes - usedBytes) * 100 <= usedBytes * lower) return 0;
     // This bound is much cheaper to find than the fragmentation of all shards.
     const { keyspaces } = this.#parts;
     const unusedBytes = keyspaces.reduce((sum, { arena }) => sum + arena.reservedBytes - arena.usedBytes, 0);
-    if (unusedBytes < settings[Setting.defragIgnoredBytes]!) return 0;
+    if (unusedBytes < ignoredBytes) return 0;
     const uptimeMs = this.#parts.clock.uptimeMs();
     const { fragmentedBytes } = this.#arena;
-    if (uptimeMs < this.#pauseEndMs && fragmentedBytes < this.#state[State.foundBytes]! + smallGainBytes) return 0;
+    const isPausing = uptimeMs < this.#pauseEndMs && !this.isUrgent;
+    if (isPausing && fragmentedBytes < this.#state[State.foundBytes]! + smallGainBytes) return 0;
     const stuckBytes = uptimeMs < this.#state[State.stuckUntilMs]! ? this.#state[State.stuckBytes]! : 0;
     const fragmentation = ((fragmentedBytes - stuckBytes) * 100) / usedBytes;
     if (fragmentation <= lower) return 0;
     const allBytes = keyspaces.reduce((sum, { arena }) => sum + arena.fragmentedBytes, 0);
-    if (allBytes < settings[Setting.defragIgnoredBytes]!) return 0;
+    if (allBytes < ignoredBytes) return 0;
+    if (this.#isTight()) return settings[Setting.defragPercentMax]!;
     const urgency = Math.min(1, (fragmentation - lower) / Math.max(0, settings[Setting.defragThresholdUpper]! - lower));
     const least = settings[Setting.defragPercentMin]!;
     return Math.round(least + urgency * Math.max(0, settings[Setting.defragPercentMax]! - least));
@@ -138,7 +172,7 @@ export class Compaction {
     const { stats } = this.#parts;
     const { reservedBytes } = this.#arena;
     // A pass leaves at most half the fragmentation at which the next one begins.
-    this.#blocks.denseShare = 1 / (1 + this.#settings[Setting.defragThresholdLower]! / 200);
+    this.#blocks.denseShare = 1 / (1 + this.#lowerPercent() / 200);
     let hasMore: boolean;
     do {
       hasMore = this.#keys.step();

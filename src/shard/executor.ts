@@ -5,17 +5,20 @@
 import { assert, assertsAll } from '../base/assert.ts';
 import { maxRingCommandBytes } from '../base/capacities.ts';
 import { keySlot } from '../base/crc16.ts';
+import { Setting } from '../channel/control.ts';
 import { Counter } from '../channel/shard-stats.ts';
 import { ColdReadError } from '../cold/cold-files.ts';
 import type { Call } from '../commands/call/call.ts';
+import { dropLines, showLines, takeLines } from '../commands/call/monitor-lines.ts';
+import { readCompressed } from '../commands/call/read-compressed.ts';
 import { UndeclaredKeyError } from '../commands/call/undeclared-key.ts';
 import { CommandFlag, mayWrite } from '../commands/table/command.ts';
-import { flagsOf, fullNames, handlerOf, singleKeyOf } from '../commands/table/table.ts';
+import { execId, flagsOf, fullNames, handlerOf, singleKeyOf } from '../commands/table/table.ts';
 import type { LogControl } from '../effects/log-control.ts';
 import { payer } from '../keyspace/accounts.ts';
 import { changeMark } from '../keyspace/change-mark.ts';
 import { ArenaFullError } from '../memory/arena.ts';
-import { growth } from '../memory/growth.ts';
+import { allowance, growth } from '../memory/growth.ts';
 import { errnoText } from '../base/errno-text.ts';
 import { defect } from '../protocol/defect-errors.ts';
 import * as errors from '../protocol/errors.ts';
@@ -90,7 +93,9 @@ export class Executor {
   begin(isBig: boolean, mayRefuse: boolean): void {
     this.#mayRefuse = mayRefuse;
     this.#looksAtSizes = !this.#accounting.isInternal && (isBig || logsOrdinarySizes(this.#shard.control.settings));
-    this.#isLimited = this.#shard.control.memory.isLimited || this.#saveError() !== 0;
+    const { memory, settings } = this.#shard.control;
+    const compressesAll = settings[Setting.allCold] === 1 && settings[Setting.valueCompression] === 1;
+    this.#isLimited = memory.isLimited || compressesAll || this.#saveError() !== 0;
   }
 
   /** Executes a command, unless it has to be refused or redirected. Returns false if a read needs exclusive locks. */
@@ -111,10 +116,18 @@ export class Executor {
     const call = this.#call;
     const { id, db } = call;
     const before = this.#stream.written(this.#reply);
+    takeLines(call);
     const isRedirected = call.presencePolicy !== 0 && redirectMoving(call);
     let reservedBytes = this.#isLimited && !isRedirected ? reservedBytesOf(call) : 0;
-    if (isRedirected || (this.#isLimited && !this.#isAllowed(flagsOf[id]!))) this.#countRejected();
-    else this.executeAllowed();
+    if (isRedirected || (this.#isLimited && !this.#isAllowed(flagsOf[id]!))) {
+      this.#countRejected();
+    } else {
+      // A transaction may yet be aborted.
+      if (id !== execId) showLines(call);
+      if (reservedBytes > 0 && call.nowMs !== 0) this.#executeWithinProcess();
+      else this.executeAllowed();
+    }
+    dropLines();
     if (assertsAll && this.#isLimited && this.#mayRefuse && !isRedirected) this.#parts.memory.assertMargin(call);
     if (call.failed) reservedBytes = 0;
     const { extras } = this.#accounting;
@@ -124,7 +137,18 @@ export class Executor {
     // These come last, so that a client which tracks the keys that it has read learns of their expiry or eviction.
     if (growth.isDue) this.#payDebts();
     if (!this.#isLimited || this.isMidTransaction || this.#parts.handover.suspended !== undefined) return;
+    this.#parts.memory.makeAllCold(this.#shard.keyspaces[this.#shard.index]!);
     this.#parts.memory.afterCommand(call, id, db, reservedBytes);
+  }
+
+  /** Executes a client's write, which gets the OOM error in place of memory that the process does not have. */
+  #executeWithinProcess(): void {
+    allowance.pages = this.#shard.control.memory.process.commandPages || -1;
+    try {
+      this.executeAllowed();
+    } finally {
+      allowance.pages = -1;
+    }
   }
 
   /** Executes the rest of a script that a door has admitted. */
@@ -141,6 +165,7 @@ export class Executor {
     call.lookUps.clear();
     try {
       handlerOf[call.id]!(call);
+      if (call.needsExclusiveLocks && singleKeyOf[call.id] === 1) this.#repeatDecompressed(position);
     } catch (error) {
       if (!this.#recover(error, this.#stream.opened, position)) call.needsExclusiveLocks = true;
     }
@@ -156,6 +181,13 @@ export class Executor {
       if (!this.#accounting.isInternal) reportIfLarge(call, replyBytes, this.#shard.onLarge);
     }
     return true;
+  }
+
+  #repeatDecompressed(position: number): void {
+    const call = this.#call;
+    this.#reply.pos = position;
+    call.failed = false;
+    readCompressed(call, 1, handlerOf[call.id]!);
   }
 
   /** Executes a command that another one carries. */
@@ -184,7 +216,7 @@ export class Executor {
     const { opened } = this.#stream;
     const position = this.#reply.pos;
     const written = this.#stream.written(this.#reply);
-    changeMark.isSet = this.#hasParts = false;
+    changeMark.isSet = this.#hasParts = allowance.isReserved = false;
     const removals = assertsAll ? forbiddenRemovals(call) : 0;
     while (!this.#callHandler(opened, position)) {
       if (this.#stream.opened === opened && freeAllUnlinked(call.heldKeyspaces())) continue;
@@ -251,7 +283,7 @@ export class Executor {
   /** Returns false if memory ran out, which leaves all as it was; `opened` and `position` are where the reply begins. */
   #callHandler(opened: number, position: number): boolean {
     const call = this.#call;
-    const hasLoans = this.#isLimited && this.#parts.memory.lendsTo(call);
+    const hasLoans = this.#parts.memory.lendsTo(call);
     try {
       if (this.#parts.readers.keepsKeys && (flagsOf[call.id]! & mayWrite) !== 0) this.#shard.taps.keep(call);
       payer.db = call.db;

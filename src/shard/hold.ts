@@ -307,7 +307,7 @@ export class Hold {
     this.#locks.unlockOrKeep(this.#door);
   }
 
-  /** With slot statistics, `keymiss` events or DEBUG SET-ALL-COLD, reads write to their shards, as a listener's do. */
+  /** With slot statistics, `keymiss` events or all values on disk, reads write to their shards, as a listener's do. */
   #mayShareLocks(): boolean {
     const { settings } = this.#control;
     const { needsRank, context } = this.command;
@@ -315,7 +315,7 @@ export class Hold {
       !needsRank &&
       (contextFlags(context) & RequestFlag.silent) === 0 &&
       settings[Setting.slotMetrics] === 0 &&
-      settings[Setting.allCold] === 0 &&
+      (settings[Setting.allCold] === 0 || this.#shard.keyspaces[0]!.cold === undefined) &&
       (settings[Setting.eventClasses]! & KeyEvent.keyMiss.classes) === 0
     );
   }

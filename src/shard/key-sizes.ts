@@ -1,5 +1,6 @@
 /** One step of the background scan that finds large keys and adds up the memory of each type. */
 import { keyLength, keyOffset, typeOfKey } from '../keyspace/entry.ts';
+import { shownBytes } from '../keyspace/expanded-bytes.ts';
 import { typeName } from '../keyspace/family-types.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { type WalkCursor, walkEntries } from './survey/entry-walk.ts';
@@ -14,6 +15,8 @@ export interface SizedKey {
   readonly isCut: boolean;
   readonly type: string;
   readonly bytes: number;
+  /** The size that a restricted user is told. */
+  readonly restrictedBytes: number;
 }
 
 export interface KeySizes {
@@ -38,7 +41,8 @@ export function scanKeySizes(keyspace: Keyspace, cursor: SizeCursor, largestCoun
     sum.keyCount++;
     sum.bytes += bytes;
     if (bytes <= (largest[largestCount - 1]?.bytes ?? 0)) return bytes;
-    const key = { db, ...nameOf(keyspace, entry), type: sum.type, bytes };
+    const restrictedBytes = shownBytes(keyspace, entry, true);
+    const key = { db, ...nameOf(keyspace, entry), type: sum.type, bytes, restrictedBytes };
     largest = [...largest, key].toSorted((a, b) => b.bytes - a.bytes).slice(0, largestCount);
     return bytes;
   });

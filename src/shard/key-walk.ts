@@ -9,7 +9,7 @@ import { walkStepBytes, walkStepKeys } from '../base/capacities.ts';
 import { endlessStep, type Step } from '../base/step.ts';
 import type { EffectLog } from '../effects/effect-log.ts';
 import { endWalk, isWalkOver, PartWord, readWalk, setWalk, type TapOptions, type WalkPlace } from '../effects/tap.ts';
-import { fieldExpiryFlag, isCold, typeOf, valueLength, ValueType } from '../keyspace/entry.ts';
+import { fieldExpiryFlag, isOnDisk, typeOf, valueLength, ValueType } from '../keyspace/entry.ts';
 import { expandedBytes } from '../keyspace/expanded-bytes.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { partsEnd } from '../keyspace/value-parts.ts';
@@ -213,11 +213,14 @@ export function hasParts(keyspace: Keyspace, entry: number): boolean {
   return isLarge(keyspace, entry) && (keyspace.cold === undefined || !mayGoCold(keyspace, entry));
 }
 
-/** Returns about how many bytes a whole value takes in a snapshot; Infinity if it is cold, or too large to measure. */
+/**
+ * Returns about how many bytes a whole value takes in a snapshot; Infinity if it is on disk, or too large to measure.
+ */
 export function bytesToSave(keyspace: Keyspace, entry: number): number {
-  if (isCold(keyspace.arena, entry)) return Infinity;
-  const isList = typeOf(keyspace.arena, entry) === ValueType.list;
-  const isMeasured = !isList || keyspace.kindOf(entry).blockCount(entry) <= wholeBlocksMax;
+  if (isOnDisk(keyspace.arena, entry)) return Infinity;
+  const type = typeOf(keyspace.arena, entry);
+  const hasNodes = type === ValueType.list || type === ValueType.stream;
+  const isMeasured = !hasNodes || keyspace.kindOf(entry).blockCount(entry) <= wholeBlocksMax;
   return isMeasured ? expandedBytes(keyspace, entry) : Infinity;
 }
 

@@ -5,13 +5,14 @@
  *
  * It never waits. Where it does not admit a command, nothing has changed, and a full hold is taken instead.
  */
-import { type Control, Setting } from '../channel/control.ts';
+import type { Control } from '../channel/control.ts';
 import { LockMode, type ShardLocks } from '../channel/shard-locks.ts';
 import { Counter } from '../channel/shard-stats.ts';
 import type { Call } from '../commands/call/call.ts';
 import { CommandFlag, sharesLock } from '../commands/table/command.ts';
 import { flagsOf } from '../commands/table/table.ts';
 import { moveEagerly, movesAllTheTime } from '../keyspace/key-mover.ts';
+import { hasSlowValues } from '../keyspace/read-cold.ts';
 import type { DirectCommand } from './direct-command.ts';
 import type { HoldParts } from './hold.ts';
 import type { LockSet } from './lock-set.ts';
@@ -181,7 +182,7 @@ export class PlainHold {
     const flags = this.#heldFlags;
     const isQuick = call.argc <= plainArgcOf[call.id]! && (flags & valueFlags) === 0;
     if (this.#isShared) return isQuick || this.#bound.admitsRead(call, flags);
-    if (isQuick && this.#control.settings[Setting.mayHaveCold] === 0) return true;
+    if (isQuick && !hasSlowValues(call.keyspaces[this.#held]!)) return true;
     this.#bound.cold.isPrefetched = false;
     return this.#bound.admits(call, 0, flags);
   }

@@ -2,7 +2,7 @@
  * What holds for the commands that a shard executes next: their client's database, protocol and flags, and what is done
  * beside them. A run of a part enters it, and so does a direct command. Mostly it is that of the last command.
  */
-import { contextDb, contextFlags, contextResp, RequestFlag } from '../channel/records.ts';
+import { contextDb, contextFlags, contextResp, RequestFlag, restrictedContext } from '../channel/records.ts';
 import { Counter } from '../channel/shard-stats.ts';
 import type { Call } from '../commands/call/call.ts';
 import type { Accounting } from './accounting.ts';
@@ -57,6 +57,7 @@ export class RunContext {
     this.setTime();
     call.db = contextDb(context);
     call.noTouch = (flags & RequestFlag.noTouch) !== 0;
+    call.isRestricted = (context & restrictedContext) !== 0;
     call.reply.resp = contextResp(context);
     accounting.isInternal = (flags & (RequestFlag.internal | RequestFlag.stream)) === RequestFlag.internal;
     accounting.counter = (flags & RequestFlag.stream) === 0 ? Counter.commandsProcessed : Counter.replicatedCommands;

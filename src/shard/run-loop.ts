@@ -10,6 +10,7 @@ import type { NewsWriter } from '../channel/news.ts';
 import { contextFlags, RequestFlag, runWord, Trait } from '../channel/records.ts';
 import type { Call } from '../commands/call/call.ts';
 import { moveEagerly, movesAllTheTime } from '../keyspace/key-mover.ts';
+import { disposableRequest } from '../keyspace/disposable-request.ts';
 import type { Accounting } from './accounting.ts';
 import type { Executor } from './executor.ts';
 import { PartCommands } from './part-commands.ts';
@@ -149,9 +150,11 @@ export class RunLoop {
 
   #executeBig(): void {
     const { index, bytes, suspended } = this.#shard.worker!.takeBig(this.#commands.part.door);
-    this.#call.point(index[0]!, index[2]!, index[1]!, index.subarray(3), bytes);
+    this.#call.point(index[0]!, index[2]!, index[1]!, index.subarray(4), bytes);
+    disposableRequest.begin(bytes, index[3]!);
     if (suspended === undefined) this.#executor.executeWithExtras();
     else this.#parts.handover.resume(suspended as SuspendedCall, () => this.#executor.executeResumed());
+    disposableRequest.end();
     this.#accounting.endOne();
   }
 

@@ -125,6 +125,14 @@ export class ShardDuties {
     return this.#jobs.untilExpiryMs();
   }
 
+  purge(): void {
+    this.#jobs.purge();
+  }
+
+  get isPurging(): boolean {
+    return this.#jobs.isPurging;
+  }
+
   everySecond(): void {
     this.#jobs.everySecond();
   }

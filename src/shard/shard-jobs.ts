@@ -1,7 +1,7 @@
 /** The background work of one shard, as jobs for background.ts. */
 import type { Clock } from '../base/clock.ts';
 import type { Step } from '../base/step.ts';
-import { residentBytesOf, ringShrinkSeconds } from '../base/system-memory.ts';
+import { memoryReturn, residentBytesOf, ringShrinkSeconds } from '../base/system-memory.ts';
 import { type Control, Setting } from '../channel/control.ts';
 import { Counter, type ShardStats } from '../channel/shard-stats.ts';
 import type { EffectLog } from '../effects/effect-log.ts';
@@ -60,6 +60,7 @@ export class ShardJobs {
   #mustTidyFiles = false;
   #mustReturnMemory = true;
   #secondsSinceShrink = 0;
+  #isPurging = false;
   #evictionDueMs = -Infinity;
 
   constructor(parts: JobParts) {
@@ -100,6 +101,7 @@ export class ShardJobs {
         restMs: () => (this.#mustCompact ? 0 : this.#compaction.restMs),
         run: (step) => this.#compact(step),
         stepMs: () => control.settings[Setting.defragStepUs]! / 1000,
+        isAwaited: () => this.#compaction.isUrgent,
       },
       { restMs: () => nowIf(compression.isDue), run: (step) => compression.step(step) },
       {
@@ -107,7 +109,11 @@ export class ShardJobs {
         run: () => this.#tidyFiles(),
         mayBlock: () => this.#mustProbeDisk,
       },
-      { restMs: () => nowIf(this.#mustReturnMemory), run: () => this.#returnMemory() },
+      {
+        restMs: () => nowIf(this.#mustReturnMemory || this.#mustReturnPagesNow()),
+        run: () => this.#returnMemory(),
+        isAwaited: () => this.#isPurging || this.#mustReturnPagesNow(),
+      },
     ];
   }
 
@@ -123,6 +129,16 @@ export class ShardJobs {
   }
 
   /** A shard without memory to give back is looked at only when its rings are due. */
+  /** Has the shard's rings and all its free pages given back in its next steps. */
+  purge(): void {
+    this.#secondsSinceShrink = ringShrinkSeconds;
+    this.#isPurging = this.#mustReturnMemory = true;
+  }
+
+  get isPurging(): boolean {
+    return this.#isPurging;
+  }
+
   everySecond(): void {
     const { control, stats } = this.#parts;
     this.#mustProbeDisk = (this.#keyspace.cold?.errno ?? 0) !== 0;
@@ -190,9 +206,16 @@ export class ShardJobs {
     return (this.#mustTidyFiles = new ColdUpkeep(this.#keyspace).tidy());
   }
 
+  #mustReturnPagesNow(): boolean {
+    return this.#compaction.isUrgent && this.#keyspace.arena.heldFreePages > 0 && memoryReturn() !== undefined;
+  }
+
   #returnMemory(): boolean {
     if (this.#secondsSinceShrink >= ringShrinkSeconds) this.#shrinkRings();
-    return (this.#mustReturnMemory = this.#pageReturn.step(this.#parts.clock.now()));
+    const isUrgent = this.#isPurging || this.#compaction.isUrgent;
+    this.#mustReturnMemory = this.#pageReturn.step(this.#parts.clock.now(), isUrgent);
+    this.#isPurging &&= this.#mustReturnMemory;
+    return this.#mustReturnMemory;
   }
 
   /**

@@ -82,7 +82,8 @@ export type StoreOutcome = KeyCounts & Pick<ChunkReader, 'next' | 'recordCount'>
 
 /** Orders that only look at the data, so that it is whole whatever fails in them. */
 const looks: ReadonlySet<ShardOrder['order']> = new Set([
-  'begin-log', 'count-hot-keys', 'count-sizes', 'measure-slots', 'scan-key-sizes', 'survey-keys', 'tell-hot-keys', 'turn-key-window',
+  'begin-log', 'count-hot-keys', 'count-keys', 'count-sizes', 'measure-slots', 'scan-key-sizes', 'survey-keys',
+  'tell-hot-keys', 'turn-key-window',
 ]);
 
 export class ShardOrders {
@@ -102,11 +103,7 @@ export class ShardOrders {
     keyspace: Keyspace, log: EffectLog, taps: Taps, context: Omit<CallContext<Call>, 'reply'>, clock: Clock,
   ) {
     this.#clock = clock;
-    const keepLimits = loadRelief(keyspace, { ...context, clock });
-    this.#relieve = () => {
-      keyspace.unlinked.settleGrowth();
-      keepLimits();
-    };
+    this.#relieve = loadRelief(keyspace, { ...context, clock });
     this.#keyspace = keyspace;
     this.#log = log;
     this.#taps = taps;
@@ -121,6 +118,17 @@ export class ShardOrders {
   readonly handlers = {
     /** Answers as soon as the shard is there. */
     'hello': () => undefined,
+    /** Counts the shard's keys in some slots of a cluster. */
+    'count-keys': ({ slots }: { slots: readonly { start: number; end: number }[] }) => {
+      const { shard, shardCount } = this.#keyspace;
+      let count = 0;
+      for (const { start, end } of slots) {
+        for (let slot = start; slot <= end; slot++) {
+          if (slot % shardCount === shard) count += this.#keyspace.slotKeyCount(0, slot);
+        }
+      }
+      return count;
+    },
     /** Begins to write keys and effects for a reader, or ends it (effects/tap.ts). */
     'open-tap': ({ id }: { id: string }) => this.#taps.openAnnounced(id),
     'close-tap': ({ id }: { id: string }) => this.#taps.close(id),
@@ -287,7 +295,7 @@ export class ShardOrders {
     } finally {
       this.#keyspace.isReplaying = false;
     }
-    if (call.failed) throw new PersistenceError(`the log's command ${latin1(bytes, index[0]!, index[1]!)} ${latin1(bytes, index[key]!, index[key + 1]!)} fails: ${this.#replies.peek().toString('latin1', 1).trimEnd()}`);
+    if (call.failed) throw new PersistenceError(`the log's command ${latin1(bytes, index[0]!, index[1]!)} for the key ${JSON.stringify(latin1(bytes, index[key]!, index[key + 1]!))} fails: ${this.#replies.peek().toString('latin1', 1).trimEnd()}`);
   }
 
   /** The shard's slots that are `residue` modulo `modulus`. */

@@ -40,6 +40,8 @@ const statisticsPeriodMs = 1000;
 const sleepMsMin = 0.2;
 /** The first worker has the allocator of the whole process return its free pages this often. V8's compiler and dead buffers leave tens of megabytes. */
 const trimSeconds = 5;
+/** MEMORY PURGE waits no longer for shards that are busy. */
+const purgeMsMax = 500;
 
 export class ShardThread implements Loop {
   readonly #index: number;
@@ -63,6 +65,9 @@ export class ShardThread implements Loop {
   #tickMs = 0;
   #statisticsDueMs = Infinity;
   #isLeaving = false;
+  #mustGiveBack = false;
+  /** While shards give their memory back: the uptime at which the main thread is answered in any case. Else 0. */
+  #purgeEndMs = 0;
   #isResting = false;
   #hasServedSinceTick = false;
 
@@ -95,6 +100,7 @@ export class ShardThread implements Loop {
       if (letter.kind === 'stream') shards.prepareStream(letter.stream);
       else if (letter.kind === 'taps') shards.taps.follow(letter.taps);
       else if (letter.kind === 'indexes') this.#questions.push(letter);
+      else if (letter.kind === 'give-back') this.#mustGiveBack = true;
       else this.#isLeaving = true;
     });
   }
@@ -118,7 +124,9 @@ export class ShardThread implements Loop {
   step(): number {
     const nowMs = this.#clock.uptimeMs();
     if (this.#isDone() || nowMs >= this.#statisticsDueMs) return loopEnd;
-    if (nowMs >= this.#tickMs || this.#isRestOver()) this.#tick(nowMs);
+    if (nowMs >= this.#tickMs || this.#isRestOver() || this.#owners.hasMail(this.#index)) this.#tick(nowMs);
+    if (this.#mustGiveBack) return this.#giveBack();
+    if (this.#purgeEndMs > 0) this.#lookAtPurge(nowMs);
     while (this.#questions.length > 0) this.#visit(this.#questions.shift()!);
     const dueMs = this.#dueMs;
     let nextMs = Math.min(this.#tickMs, this.#statisticsDueMs);
@@ -159,6 +167,27 @@ export class ShardThread implements Loop {
     return 0;
   }
 
+  /** Does the worker's part of `ThreadKeeper.giveBack`. */
+  #giveBack(): 0 {
+    this.#mustGiveBack = false;
+    this.#garbage.giveBack();
+    publishHeap(this.#stats);
+    const nowMs = this.#clock.uptimeMs();
+    for (let shard = 0; shard < this.#dueMs.length; shard++) {
+      if (!this.#mayTake(shard) || !this.#tends(shard, nowMs)) continue;
+      this.#dutiesOf(shard).purge();
+      this.#dueMs[shard] = 0;
+    }
+    this.#purgeEndMs = nowMs + purgeMsMax;
+    return 0;
+  }
+
+  #lookAtPurge(nowMs: number): void {
+    if (nowMs < this.#purgeEndMs && this.#duties.some((duties) => duties?.isPurging === true)) return;
+    this.#purgeEndMs = 0;
+    this.#parts.post({ kind: 'give-back' });
+  }
+
   #visit({ number, shards, place, question }: IndexQuestion): void {
     const visited = shards.map((shard) => this.#dutiesOf(shard).indexes.visit(place, () => { this.#dueMs[shard] = 0; }));
     this.#visits ??= openVisits(this.#dueMs.length, this.#clock);
@@ -176,6 +205,7 @@ export class ShardThread implements Loop {
     if (this.#isRestOver()) this.#statisticsDueMs = Math.min(this.#statisticsDueMs, nowMs + statisticsPeriodMs);
     this.#isResting = restMs > 0;
     this.#tickMs = nextTickMs(this.#clock, restMs || periodMs);
+    this.#owners.takeMail(this.#index);
     this.#mail.read(0);
     if (this.#hasServedSinceTick) collectYoungGarbage();
     this.#hasServedSinceTick = false;
@@ -209,7 +239,7 @@ export class ShardThread implements Loop {
   }
 
   readonly #isNeeded = (): boolean => {
-    if (this.#isRestOver()) return true;
+    if (this.#isRestOver() || this.#owners.hasMail(this.#index)) return true;
     for (let shard = 0; shard < this.#dueMs.length; shard++) if (this.#owners.isCalling(shard) && this.#mayTake(shard)) return true;
     return false;
   };

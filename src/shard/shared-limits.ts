@@ -5,8 +5,8 @@ import { sharePlainBytes } from '../structures/node-fill.ts';
 
 /** All shards' limits inherit these getters. With their own, V8 would look each up in a hash table. */
 const readers: object = {};
-for (const [i, name] of Object.keys(valueLimits).entries()) {
-  const setting = Setting.valueLimits + i;
+const settingsByName = Object.keys(valueLimits).map((name, i): [string, number] => [name, Setting.valueLimits + i]);
+for (const [name, setting] of [...settingsByName, ['valueCompression', Setting.valueCompression] as const]) {
   Object.defineProperty(readers, name, {
     get(this: Pick<Control, 'settings'>) {
       return this.settings[setting];

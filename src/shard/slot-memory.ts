@@ -4,6 +4,7 @@
  * served in between; a key that comes or goes between two steps may count or not. A single value is measured at once.
  */
 import { isCold, typeOf, ValueType } from '../keyspace/entry.ts';
+import { shownBytes } from '../keyspace/expanded-bytes.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { AddressList } from '../structures/address-list.ts';
 import { scanEnd } from '../structures/scan-end.ts';
@@ -14,6 +15,8 @@ export interface SlotMeasurement {
   /** The hash position reached in the first slot, and the bytes before it. */
   readonly position: number;
   readonly bytes: number;
+  /** Whether the sizes are for a restricted user. */
+  readonly isRestricted?: boolean;
 }
 
 export interface SlotMeasures {
@@ -25,7 +28,8 @@ export interface SlotMeasures {
 const found = new AddressList();
 
 /** Goes on for about `blockBudget` blocks. */
-export function measureSlots(keyspace: Keyspace, { slots, position, bytes }: SlotMeasurement, blockBudget: number): SlotMeasures {
+export function measureSlots(keyspace: Keyspace, measurement: SlotMeasurement, blockBudget: number): SlotMeasures {
+  const { slots, position, bytes, isRestricted } = measurement;
   const done: number[] = [];
   let at = position;
   let sum = bytes;
@@ -40,7 +44,7 @@ export function measureSlots(keyspace: Keyspace, { slots, position, bytes }: Slo
       const entry = found.at(i);
       // The table may have shrunk since the step before: then some come again.
       if (keyspace.hashOfEntry(entry) >>> 0 < at) continue;
-      sum += keyspace.entryBytes(entry);
+      sum += shownBytes(keyspace, entry, isRestricted);
       budget -= blocksOf(keyspace, entry);
     }
     at = next;

@@ -24,7 +24,7 @@ import {
 } from '../effects/snapshot-logs.ts';
 import { hasPassed, isTapEmpty, isWalkOver, readWalk, type WalkPlace } from '../effects/tap.ts';
 import type { DatabaseView } from '../keyspace/database-view.ts';
-import { isCold } from '../keyspace/entry.ts';
+import { isOnDisk } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { ArenaFullError } from '../memory/arena.ts';
 import { PieceWriter } from '../persistence/rdb/piece-writer.ts';
@@ -196,7 +196,7 @@ export class SnapshotShare implements KeyOutput {
 
   write(db: number, entry: number): void {
     const overflow = this.#overflow;
-    const fits = overflow === undefined || isCold(this.#keyspace.arena, entry) ||
+    const fits = overflow === undefined || isOnDisk(this.#keyspace.arena, entry) ||
       bytesToSave(this.#keyspace, entry) <= roomOf(this.#log) - this.#pieces.length;
     if (fits) return this.#save(db, entry);
     // Rare: a value goes into the second log of a snapshot.

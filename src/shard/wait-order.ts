@@ -10,7 +10,9 @@ import { assert } from '../base/assert.ts';
 import { withRoom } from '../base/with-room.ts';
 import type { Control } from '../channel/control.ts';
 import { comparePositions } from '../channel/position.ts';
-import { commandArgc, commandId, contextDb, contextFlags, firstCommandOf, RequestFlag, requestWord, runWord, Trait } from '../channel/records.ts';
+import {
+  commandArgc, commandId, contextDb, contextFlags, firstCommandOf, linesArgc, RequestFlag, requestWord, runWord, Trait,
+} from '../channel/records.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { Request } from '../protocol/request.ts';
 import { mayServeWaiters } from './awaited-keys.ts';
@@ -90,7 +92,7 @@ export class WaitOrder {
     request.at = bytesOffset + i32[run + runWord.base]!;
     for (let left = i32[run + runWord.commands]!, at = firstCommandOf(i32, run); left > 0; left--, at += 2 + commandArgc(i32[at]!) * 2) {
       request.id = commandId(i32[at]!);
-      request.argc = commandArgc(i32[at]!);
+      request.argc = commandArgc(i32[at]!) - linesArgc(i32[at + 1]!);
       request.slot = i32[at + 1]!;
       if (request.argc * 2 > request.args.length) request.args = withRoom(request.args, request.argc * 2);
       for (let word = 0; word < request.argc * 2; word++) request.args[word] = i32[at + 2 + word]!;

@@ -18,8 +18,9 @@ import { findKeys, KeyList } from '../commands/table/keys.ts';
 import { execId, extentOf, flagsOf, quickArgcOf, rows, singleKeyOf } from '../commands/table/table.ts';
 import { fieldExpiryFlag, isCold, typeOf, ValueType } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
+import { hasSlowValues } from '../keyspace/read-cold.ts';
 import { Request } from '../protocol/request.ts';
-import { ColdWork, hasSlowValues } from './cold-work.ts';
+import { ColdWork } from './cold-work.ts';
 import { largestBytesOf, ShardFlag } from './shard-flags.ts';
 
 const elementsOfArgument = 8;
@@ -107,7 +108,7 @@ export class WorkBound {
       this.cold.isPrefetched = true;
       return this.admits(call, 0, flags);
     }
-    // Such a read stops at a cold value, and what its client has written is in the flags.
+    // Such a read stops at a cold value unless that is small, and what its client has written is in the flags.
     this.#elements += 1 + (call.spanBytes >> argumentBytesShift);
     return this.#elements <= shortElements;
   }

@@ -21,6 +21,8 @@ export type ToWorker =
   | { readonly kind: 'mail'; readonly shard: number; readonly content: unknown }
   | { readonly kind: 'stream'; readonly stream: StreamHandle }
   | { readonly kind: 'taps'; readonly taps: readonly TapHandle[] }
+  /** The worker returns the memory that it does not use, and answers with the same letter. */
+  | { readonly kind: 'give-back' }
   /** The worker ends once it owns no shard. */
   | { readonly kind: 'leave' };
 

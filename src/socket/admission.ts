@@ -3,6 +3,7 @@
  * the reason and closed. One that has not finished its TLS handshake cannot be told.
  */
 import type { Socket } from 'node:net';
+import { isLoopback } from '../base/is-loopback.ts';
 import { maxClients, maxNewConnections, protectedMode } from '../protocol/errors.ts';
 import type { ConnectionKind } from './connection.ts';
 
@@ -51,8 +52,4 @@ export function refuseForOrigin(admission: Pick<Admission, 'isProtected'>, kind:
 export function turnAway(socket: Socket, refusal: string): void {
   socket.on('error', () => socket.destroy());
   socket.end(`-${refusal}\r\n`, () => socket.destroy());
-}
-
-function isLoopback(address: string | undefined): boolean {
-  return address !== undefined && (address.startsWith('127.') || address === '::1');
 }

@@ -6,7 +6,9 @@
  * borrows that same memory, so nothing in it is ever written over.
  */
 import { copyBytes } from '../base/copy-bytes.ts';
-import { giveMemoryBack, giveSharedMemoryBack, ownBytes, takeMemory, takeSharedMemory } from './input-memory.ts';
+import {
+  giveMemoryBack, giveSharedMemoryBack, moveOut, ownBytes, takeMemory, takeSharedMemory,
+} from './input-memory.ts';
 
 const growthBytes = 1024 * 1024;
 const pipelineBytes = 8 * 1024 * 1024;
@@ -20,10 +22,6 @@ export class InputBuffer {
 
   get length(): number {
     return this.end - this.start;
-  }
-
-  get isShared(): boolean {
-    return this.#shared !== undefined;
   }
 
   /** The size of the memory in bytes. */
@@ -89,7 +87,7 @@ export class InputBuffer {
     if (target === this.bytes) {
       target.copyWithin(0, this.start, this.end);
     } else {
-      copyBytes(target, 0, this.bytes, this.start, this.length);
+      moveOut(target, 0, this.bytes, this.start, this.length);
       this.#replace(target);
     }
     this.end -= this.start;

@@ -37,6 +37,7 @@ export class OutputBuffer extends Output {
 
   flush(): void {
     if (!this.hasNews) return;
+    this.endRun();
     const isSlow = this.#socket.writableLength > 0 || this.queuedChunks > pieceChunks;
     if (this.queuedChunks > 0) return this.#writeSeveral(isSlow);
     const chunk = this.takeChunk();
@@ -57,8 +58,8 @@ export class OutputBuffer extends Output {
   }
 
   #writeSeveral(isSlow: boolean): void {
-    const count = isSlow ? Math.min(this.queuedChunks, pieceChunks) : this.queuedChunks + Math.sign(this.collectedBytes);
-    const chunks = Array.from({ length: count }, () => this.takeChunk());
+    const chunks: Chunk[] = [];
+    while (isSlow ? this.queuedChunks > 0 && chunks.length < pieceChunks : !this.isEmpty) chunks.push(this.takeChunk());
     this.#socket.cork();
     for (const chunk of chunks) this.#write(chunk, isSlow && chunk === chunks.at(-1));
     this.#socket.uncork();

@@ -1,6 +1,7 @@
 /** Listens on a unix socket: removes the file that a former server has left, and sets who may connect. */
+import { once } from 'node:events';
 import { chmodSync, existsSync, lstatSync, renameSync, unlinkSync } from 'node:fs';
-import type { Server } from 'node:net';
+import { connect, type Server } from 'node:net';
 import { constants } from 'node:os';
 import { dirname } from 'node:path';
 import { acceptOn } from './accept.ts';
@@ -10,17 +11,25 @@ import type { Acceptor } from './accept.ts';
 const pathBytesMax = 107;
 
 /**
- * Listens at `path`. A socket that a former server has left there is replaced; any other file stays, and listening fails. With a
- * `mode` of 0, the permissions are those that the process's umask gives.
+ * Listens at `path`. A socket that a former server has left there is replaced. A running server's socket or any other
+ * file stays, and listening fails. With a `mode` of 0, the permissions are those that the process's umask gives.
  */
 export async function acceptOnUnixSocket(path: string, backlog: number, mode: number, acceptor: Acceptor): Promise<Server> {
   if (Buffer.byteLength(path) > pathBytesMax) throw failure('ENAMETOOLONG');
   // Node's system layer would report this as EACCES.
   if (!existsSync(dirname(path))) throw failure('ENOENT');
-  if (lstatSync(path, { throwIfNoEntry: false })?.isSocket() === true) unlinkSync(path);
+  if (lstatSync(path, { throwIfNoEntry: false })?.isSocket() === true && await isStale(path)) unlinkSync(path);
   const server = await acceptOn({ path, backlog }, acceptor);
   if (mode !== 0) chmodSync(path, mode);
   return server;
+}
+
+async function isStale(path: string): Promise<boolean> {
+  const probe = connect(path);
+  const error = await once(probe, 'connect').then(() => undefined, (thrown: NodeJS.ErrnoException) => thrown);
+  probe.destroy();
+  // A full backlog gives EAGAIN. Another user's stale socket gives EACCES, and is replaced if the directory allows it.
+  return error !== undefined && error.code !== 'EAGAIN';
 }
 
 /** Closes Node's server of a socket on which the wire accepts. Node would remove the file with it. Returns what does that later. */

@@ -1,28 +1,28 @@
 /**
- * Chunks of lists (list-chunk.ts) in compressed form. Count and bytes stay in their words, and `start` tells the form.
+ * Chunks of lists (list-chunk.ts) as packed nodes (packed-node.ts). Count and bytes stay in their words, `start` tells
+ * the form, and the fourth word has the bytes of elements that have been removed from the beginning.
  *
- *     0       4       8       12            16             20              24
- *     ┌───────┬───────┬───────┬─────────────┬──────────────┬───────────────┬───────┐
- *     │ count │ bytes │ start │ frame bytes │ bytes in it  │ bytes skipped │ frame │
- *     └───────┴───────┴───────┴─────────────┴──────────────┴───────────────┴───────┘
- *
- * Readers get a copy outside the arena, so reading takes none of its memory. Whoever changes a chunk expands it first.
+ * Whoever changes a chunk expands it first.
  */
 import { assert } from '../base/assert.ts';
-import { zstd } from '../base/zstd.ts';
 import { type Arena, Purpose } from '../memory/arena.ts';
 import {
-  BYTES, bytesOf, type ChunkMemory, CompressedStart, COUNT, countOf, endOf, HEADER_BYTES, isPlain, offsetOf, START, startOf,
+  BYTES,
+  bytesOf,
+  type ChunkMemory,
+  CompressedStart,
+  COUNT,
+  countOf,
+  endOf,
+  HEADER_BYTES,
+  isPlain,
+  offsetOf,
+  START,
+  startOf,
 } from './list-chunk.ts';
+import { packNode, readPackedNode } from './packed-node.ts';
 
-const FRAME_BYTES = 3;
-const FRAMED_BYTES = 4;
-const SKIPPED_BYTES = 5;
-const FRAME_AT = 24;
-/** A smaller chunk cannot shrink, and a larger one would make a push or a pop a slow command. */
-const [LEAST_BYTES, MOST_BYTES] = [64, 128 * 1024];
-/** A chunk has to shrink to this share of its size. */
-const SHARE_MAX = 7 / 8;
+const SKIPPED_BYTES = 3;
 
 /** The address of a chunk in its copy. */
 export const COPIED = 0;
@@ -30,23 +30,20 @@ export const COPIED = 0;
 /** Returns a compressed copy of a chunk; 0 if it does not shrink, or there is no memory. */
 export function compressChunk(arena: Arena, chunk: number): number {
   const bytes = bytesOf(arena.i32, chunk);
-  if (bytes < LEAST_BYTES || bytes > MOST_BYTES) return 0;
-  const frame = zstd().compress(arena.u8.subarray(startOf(arena.i32, chunk), endOf(arena.i32, chunk)), Math.floor(bytes * SHARE_MAX) - FRAME_AT);
-  if (frame === undefined) return 0;
-  const fresh = arena.tryAlloc(FRAME_AT + frame.length, Purpose.value);
+  const fresh = packNode(arena, startOf(arena.i32, chunk), bytes);
   if (fresh === 0) return 0;
-  const { i32, u8 } = arena;
-  i32.set([countOf(i32, chunk), bytes, isPlain(i32, chunk) ? CompressedStart.plain : CompressedStart.packed, frame.length, bytes, 0], fresh * 2);
-  u8.set(frame, fresh * 8 + FRAME_AT);
+  const { i32 } = arena;
+  i32.set(
+    [countOf(i32, chunk), bytes, isPlain(i32, chunk) ? CompressedStart.plain : CompressedStart.packed, 0],
+    fresh * 2,
+  );
   return fresh;
 }
 
-/** Returns new memory that has the elements of a compressed chunk as an ordinary one, at `COPIED`. */
-export function readChunk({ i32, u8 }: Arena, chunk: number): ChunkMemory {
-  const { buffer } = Buffer.allocUnsafeSlow(HEADER_BYTES + i32[chunk * 2 + FRAMED_BYTES]!);
-  const copy = { i32: new Int32Array(buffer, 0, HEADER_BYTES / 4), u8: new Uint8Array(buffer) };
-  const frameAt = chunk * 8 + FRAME_AT;
-  zstd().decompress(u8.subarray(frameAt, frameAt + i32[chunk * 2 + FRAME_BYTES]!), copy.u8.subarray(HEADER_BYTES));
+/** Returns other memory that has the elements of a compressed chunk as an ordinary one, at `COPIED`. */
+export function readChunk(arena: Arena, chunk: number): ChunkMemory {
+  const { i32 } = arena;
+  const copy = readPackedNode(arena, chunk);
   copy.i32[COUNT] = countOf(i32, chunk);
   copy.i32[BYTES] = bytesOf(i32, chunk);
   copy.i32[START] = isPlain(i32, chunk) ? 0 : HEADER_BYTES + i32[chunk * 2 + SKIPPED_BYTES]!;

@@ -6,15 +6,19 @@
  *     │ the owner's        │ header words│ key length, 0xFFFF: long│
  *     └────────────────────┴─────────────┴─────────────────────────┘
  *
- * The key's bytes follow the header. The length of a long key is in the header's last word.
+ * The key's bytes follow the header. The length of a long key is in the header's last word. With 0 header words the key
+ * has a prefix (key-prefixes.ts), which only `hasKey` and `hashOfRecord` know of.
  */
 import { requestViews } from '../base/byte-views.ts';
 import { compareBytes } from '../base/compare-bytes.ts';
 import type { Arena } from '../memory/arena.ts';
+import type { KeyHash } from './key-hash.ts';
+import { hasPrefixedKey, isPrefixed, prefixedKeyBytesMax, writePrefixedKey } from './key-prefixes.ts';
 
 export const LONG_KEY = 0xffff;
 /** Longer keys are compared by native code. */
 const loopedBytesMax = 512;
+const spelled = new DataView(new ArrayBuffer(prefixedKeyBytesMax));
 
 /** The length of the record's key in bytes; `head` is its first word. */
 export function keyLengthOf(i32: Int32Array, addr: number, head = i32[addr * 2]!): number {
@@ -27,10 +31,16 @@ export function keyOffsetOf(i32: Int32Array, addr: number, head = i32[addr * 2]!
   return addr * 8 + ((head >>> 16) & 7) * 4;
 }
 
+export function hashOfRecord(arena: Arena, hash: KeyHash, addr: number, head = arena.i32[addr * 2]!): number {
+  if (isPrefixed(head)) return hash.hashIn(spelled, 0, writePrefixedKey(arena, addr, spelled, 0));
+  return hash.hashIn(arena.view, keyOffsetOf(arena.i32, addr, head), keyLengthOf(arena.i32, addr, head));
+}
+
 /** Whether the record's key is the `length` bytes of `key` from `offset`. */
 export function hasKey(arena: Arena, addr: number, key: Uint8Array, offset: number, length: number): boolean {
   const { view } = arena;
   const head = view.getInt32(addr * 8, true);
+  if (isPrefixed(head)) return hasPrefixedKey(arena, addr, key, offset, length);
   const start = addr * 8 + ((head >>> 16) & 7) * 4;
   const short = head & LONG_KEY;
   if ((short === LONG_KEY ? view.getInt32(start - 4, true) : short) !== length) return false;

@@ -23,6 +23,7 @@ import { Purpose, type Arena } from '../memory/arena.ts';
 import type { ElementRun } from './element-run.ts';
 import { backlengthBefore, backlengthBytes, elementBytesAt, elementEquals, encodedBytesOf, writeElement } from './listpack-encoding.ts';
 import type { ListpackValue } from './listpack-value.ts';
+import { copyPackedNode, freePackedNode } from './packed-node.ts';
 
 export const COUNT = 0;
 export const BYTES = 1;
@@ -146,11 +147,7 @@ export class ListChunks {
   /** Copies a chunk of this or of another arena. */
   copyFrom(from: Arena, chunk: number): number {
     const { i32, u8 } = from;
-    if (isCompressed(i32, chunk)) {
-      const block = this.#arena.alloc(from.capacityBytes(chunk), Purpose.value);
-      copyBytes(this.#arena.u8, block * 8, u8, chunk * 8, from.capacityBytes(chunk));
-      return block;
-    }
+    if (isCompressed(i32, chunk)) return copyPackedNode(from, chunk, this.#arena);
     const copy = this.fromBytes(u8, startOf(i32, chunk), bytesOf(i32, chunk), countOf(i32, chunk));
     if (isPlain(i32, chunk)) this.#arena.i32[copy * 2 + START] = 0;
     return copy;
@@ -166,7 +163,8 @@ export class ListChunks {
   }
 
   free(chunk: number): void {
-    this.#arena.free(chunk, Purpose.value);
+    if (isCompressed(this.#arena.i32, chunk)) freePackedNode(this.#arena, chunk);
+    else this.#arena.free(chunk, Purpose.value);
   }
 
   prepend(chunk: number, value: ListpackValue): number {

@@ -25,7 +25,7 @@ import {
   BUCKET_BYTES, BUCKET_PLACES, BUCKET_WORDS, limitOf, put, REFERENCES, sizeAfter, sizeFor, tagAt, tagOf, wipe,
 } from './bucket-array.ts';
 import type { KeyHash } from './key-hash.ts';
-import { keyLengthOf, keyOffsetOf } from './keyed-record.ts';
+import { hashOfRecord } from './keyed-record.ts';
 
 export const BUCKETS = 0;
 export const COUNT = 1;
@@ -446,7 +446,6 @@ export class Segments {
   }
 
   #hashOf(addr: number, head: number): number {
-    const { i32, view } = this.#arena;
-    return this.#keyHash.hashIn(view, keyOffsetOf(i32, addr, head), keyLengthOf(i32, addr, head));
+    return hashOfRecord(this.#arena, this.#keyHash, addr, head);
   }
 }

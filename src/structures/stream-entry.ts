@@ -33,7 +33,8 @@ export class StreamEntry {
   masterFieldsPosition = 0;
   masterFieldCount = 0;
   firstPosition = 0;
-  /** The byte offset of the listpack in the arena. */
+  /** The memory of the listpack, which is the arena's or that of a copy, and its byte offset there. */
+  u8: Uint8Array;
   base = 0;
   readonly #arena: Arena;
   readonly #masterId = new StreamId();
@@ -41,12 +42,14 @@ export class StreamEntry {
 
   constructor(arena: Arena) {
     this.#arena = arena;
+    this.u8 = arena.u8;
   }
 
-  /** Opens a node. `listpack` is the address of its listpack, and `idAt` the Int32 index of its id. */
-  open(listpack: number, idAt: number): void {
+  /** Opens a node. `base` is the offset of its listpack in `u8`, and `idAt` the Int32 index of its id in the arena. */
+  open(u8: Uint8Array, base: number, idAt: number): void {
     this.#masterId.load(this.#arena.i32, idAt);
-    this.base = listpack * 8;
+    this.u8 = u8;
+    this.base = base;
     const afterDeleted = this.#after(this.#after(LISTPACK_HEADER_BYTES));
     this.masterFieldCount = this.#integer(afterDeleted);
     this.masterFieldsPosition = this.#after(afterDeleted);
@@ -54,7 +57,7 @@ export class StreamEntry {
   }
 
   get endPosition(): number {
-    return totalBytesOf(this.#arena.u8, this.base) - 1;
+    return totalBytesOf(this.u8, this.base) - 1;
   }
 
   get isDeleted(): boolean {
@@ -67,7 +70,7 @@ export class StreamEntry {
 
   /** Reads the entry at `position`. Returns false if the node ends there. */
   read(position: number): boolean {
-    const { u8 } = this.#arena;
+    const { u8 } = this;
     if (u8[this.base + position] === LISTPACK_END) return false;
     this.position = position;
     this.flags = this.#integer(position);
@@ -91,25 +94,25 @@ export class StreamEntry {
   /** Reads the entry that ends at `position`. Returns false if there is none. */
   readBefore(position: number): boolean {
     if (position <= this.firstPosition) return false;
-    const { u8 } = this.#arena;
+    const { u8 } = this;
     let at = prevOf(u8, this.base, position);
     for (let left = this.#integer(at); left > 0; left--) at = prevOf(u8, this.base, at);
     return this.read(at);
   }
 
   #after(position: number): number {
-    return position + quickElementBytes(this.#arena.u8, this.base + position);
+    return position + quickElementBytes(this.u8, this.base + position);
   }
 
   #skip(position: number, elements: number): number {
-    const { u8 } = this.#arena;
+    const { u8 } = this;
     let at = this.base + position;
     for (let left = elements; left > 0; left--) at += quickElementBytes(u8, at);
     return at - this.base;
   }
 
   #integer(position: number): number {
-    const { u8 } = this.#arena;
+    const { u8 } = this;
     const first = u8[this.base + position]!;
     if (first < 0x80) return first;
     readElement(u8, this.base + position, this.#value);
@@ -124,7 +127,7 @@ export class StreamEntry {
   }
 
   #readDistance(position: number): void {
-    const { u8 } = this.#arena;
+    const { u8 } = this;
     const first = u8[this.base + position]!;
     if (first >= 0x80) {
       readElement(u8, this.base + position, this.#value);

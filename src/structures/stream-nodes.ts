@@ -3,10 +3,13 @@
  * their ids are relative.
  *
  *     words 0-3            word 4       word 5
- *     id of the first      listpack     free
+ *     id of the first      listpack     1 if that is packed
  *
- * A listpack's block always has a few free bytes for counters that become longer, so deleting entries never needs memory. After
- * an ArenaFullError everything is as before.
+ * A packed listpack (packed-node.ts) has the counts of live and deleted entries in its first words. It is expanded
+ * before a change.
+ *
+ * A listpack's block always has a few free bytes for counters that become longer, so deleting entries needs no other
+ * memory. After an ArenaFullError everything is as before.
  */
 import { copyBytes } from '../base/copy-bytes.ts';
 import { Purpose, type Arena } from '../memory/arena.ts';
@@ -15,6 +18,7 @@ import { backlengthBytes, elementBytesAt, elementEquals, encodedBytesAt, encoded
 import { EMPTY_LISTPACK_BYTES, LISTPACK_HEADER_BYTES, UNKNOWN_COUNT } from './listpack-reader.ts';
 import { ListpackValue } from './listpack-value.ts';
 import { Listpack, LISTPACK_BYTES_MAX } from './listpack.ts';
+import { copyHeaderBytes, freePackedNode, packNode, plainNodeBytes, readPackedNode } from './packed-node.ts';
 import { ENTRY_ELEMENTS, EntryFlag, type StreamEntry } from './stream-entry.ts';
 import { ID_WORDS, StreamId } from './stream-id.ts';
 
@@ -22,6 +26,8 @@ const RECORD_BYTES = 24;
 /** Integers from 0 to before this take one byte in a listpack, and their length field takes another. */
 const SMALL_END = 128;
 const LISTPACK = ID_WORDS;
+const IS_PACKED = LISTPACK + 1;
+const [LIVE_COUNT, DELETED_COUNT] = [0, 1];
 const SPARE_BYTES = 8;
 /**
  * The most bytes that the elements beside fields and values take, with 11 bytes for each: count, deleted and field count of a
@@ -73,21 +79,55 @@ export class StreamNodes {
   }
 
   totalBytes(node: number): number {
-    return this.#listpack.totalBytes(this.listpackOf(node));
+    const listpack = this.listpackOf(node);
+    return this.isPacked(node) ? plainNodeBytes(this.#arena, listpack) : this.#listpack.totalBytes(listpack);
+  }
+
+  isPacked(node: number): boolean {
+    return this.#arena.i32[node * 2 + IS_PACKED] === 1;
   }
 
   /** Opens the node for reading with `entry`. */
   open(node: number, entry: StreamEntry): void {
-    entry.open(this.listpackOf(node), node * 2);
+    const listpack = this.listpackOf(node);
+    if (this.isPacked(node)) entry.open(readPackedNode(this.#arena, listpack).u8, copyHeaderBytes, node * 2);
+    else entry.open(this.#arena.u8, listpack * 8, node * 2);
   }
 
   /** The number of entries that are not deleted. */
   liveCount(node: number): number {
+    if (this.isPacked(node)) return this.#arena.i32[this.listpackOf(node) * 2 + LIVE_COUNT]!;
     return this.#counter(node, LISTPACK_HEADER_BYTES);
   }
 
   deletedCount(node: number): number {
+    if (this.isPacked(node)) return this.#arena.i32[this.listpackOf(node) * 2 + DELETED_COUNT]!;
     return this.#counter(node, this.#deletedPosition(node));
+  }
+
+  /** Compresses a plain node, if it shrinks. */
+  pack(node: number): void {
+    const listpack = this.listpackOf(node);
+    const block = packNode(this.#arena, listpack * 8, this.totalBytes(node));
+    if (block === 0) return;
+    const { i32 } = this.#arena;
+    i32[block * 2 + LIVE_COUNT] = this.liveCount(node);
+    i32[block * 2 + DELETED_COUNT] = this.deletedCount(node);
+    i32[node * 2 + LISTPACK] = block;
+    i32[node * 2 + IS_PACKED] = 1;
+    this.#listpack.free(listpack);
+  }
+
+  /** Makes a node one that can be changed. Its positions stay. Throws ArenaFullError. */
+  expand(node: number): void {
+    if (!this.isPacked(node)) return;
+    const block = this.listpackOf(node);
+    const bytes = this.totalBytes(node);
+    const listpack = this.#listpack.create(bytes + SPARE_BYTES);
+    copyBytes(this.#arena.u8, listpack * 8, readPackedNode(this.#arena, block).node, 0, bytes);
+    this.#arena.i32[node * 2 + LISTPACK] = listpack;
+    this.#arena.i32[node * 2 + IS_PACKED] = 0;
+    freePackedNode(this.#arena, block);
   }
 
   /**
@@ -162,6 +202,7 @@ export class StreamNodes {
 
   /** Marks the entry at `position` as deleted. Its flags are a small integer, which takes a single byte. */
   markDeleted(node: number, position: number): void {
+    this.expand(node);
     this.#arena.u8[this.listpackOf(node) * 8 + position]! |= EntryFlag.deleted;
   }
 
@@ -174,6 +215,7 @@ export class StreamNodes {
 
   /** Gives the free room of the listpack's block back, if there is memory to do so. */
   shrink(node: number): void {
+    if (this.isPacked(node)) return;
     const listpack = this.listpackOf(node);
     const wanted = this.totalBytes(node) + SPARE_BYTES;
     const capacity = this.#arena.capacityBytes(listpack);
@@ -185,7 +227,8 @@ export class StreamNodes {
   }
 
   free(node: number): void {
-    this.#listpack.free(this.listpackOf(node));
+    if (this.isPacked(node)) freePackedNode(this.#arena, this.listpackOf(node));
+    else this.#listpack.free(this.listpackOf(node));
     this.#arena.free(node, Purpose.structure);
   }
 
@@ -200,7 +243,7 @@ export class StreamNodes {
       return this.#arena.alloc(RECORD_BYTES, Purpose.structure);
     }
     this.#arena.i32[node * 2 + LISTPACK] = listpack;
-    this.#arena.i32[node * 2 + LISTPACK + 1] = 0;
+    this.#arena.i32[node * 2 + IS_PACKED] = 0;
     return node;
   }
 

@@ -3,7 +3,7 @@ import { assert } from '../base/assert.ts';
 import type { Arena } from '../memory/arena.ts';
 import { BUCKET_PLACES, BUCKET_WORDS, homeOf, limitOf, PASSED_BY, REFERENCES, tagAt, tagOf } from './bucket-array.ts';
 import type { KeyHash } from './key-hash.ts';
-import { keyLengthOf, keyOffsetOf } from './keyed-record.ts';
+import { hashOfRecord } from './keyed-record.ts';
 import { COUNT, depthOf, directoryDepthOf, N_MASK, ownSegmentOf, segmentAfter, SEGMENT_WORDS, SHAPE } from './segments.ts';
 
 /** Throws InvariantError at the first inconsistency. */
@@ -50,7 +50,7 @@ function checkSegment(arena: Arena, keyHash: KeyHash, segment: number, index: nu
       assert((tag === 0) === (addr === 0), 'a place has a tag and a reference or neither');
       if (tag === 0) continue;
       count++;
-      const hash = keyHash.hash(arena.u8, keyOffsetOf(i32, addr), keyLengthOf(i32, addr));
+      const hash = hashOfRecord(arena, keyHash, addr);
       assert(tagOf(hash, depth) === tag, 'a tag is its hash\'s');
       assert(depth === 0 || hash >>> (32 - depth) === index >> (globalDepth - depth), 'a record is in the segment of its hash');
       for (let passed = homeOf(tag, n); passed !== bucket; passed = (passed + 1) % n) passedBy[passed]! += 1;

@@ -21,7 +21,12 @@ interface Place {
   readonly owner?: number;
 }
 
-const usual: Directives = { bind: host, save: '', appendonly: false, shards: 1, 'io-threads': 1, loglevel: 'warning', 'enable-debug-command': 'local' };
+const usual: Directives = {
+  bind: host, save: '', appendonly: false, shards: 1, 'io-threads': 1, loglevel: 'warning',
+  'enable-debug-command': 'local',
+  // Tests reach a limit of memory with filler text, which would shrink to nothing.
+  'value-compression': false,
+};
 
 export class TestServer {
   readonly host = host;

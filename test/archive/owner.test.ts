@@ -1,14 +1,16 @@
 /** An archive has one owner, and a start never goes back. The tests mostly wait for heartbeats, so they run side by side. */
 import { cpSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { ask } from '../group/members.ts';
+import { placeOf, readOwnership } from '../../src/server/archive/owner-file.ts';
+import { ask, startMember, startMembers } from '../group/members.ts';
 import { isLong } from '../support/long-run.ts';
 import type { Server } from '../support/server.ts';
 import { startTessera } from '../support/start-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
 import { makeBucket, makeDirectoryBucket } from './buckets.ts';
-import { inState, startWith, tessera, uploaded, write } from './support.ts';
+import { infoOf, inState, startWith, tessera, uploaded, write } from './support.ts';
 
 const healing = { 'archive-restore-if-empty': 'yes' };
 
@@ -48,6 +50,60 @@ describe.concurrent('beside an owner that is alive', () => {
     expect((await inState(copy, 'refused')).get('archive_error')).toContain('the data here is a copy');
     await write(owner, 'INCR', 'a');
     await Promise.all([owner.kill(), copy.kill()]);
+  });
+});
+
+describe.concurrent('while the owner is down', () => {
+  test('a copy of its directory or its snapshot is refused, and the owner goes on', async () => {
+    const bucket = makeDirectoryBucket();
+    const owner = await startWith(bucket, { save: '3600 1' });
+    await write(owner, 'SET', 'a', 1);
+    await owner.stop();
+    const bare = makeTempDir('copy');
+    cpSync(join(owner.dir, 'dump.rdb'), join(bare, 'dump.rdb'));
+    for (const dir of [copyOf(owner), bare]) {
+      for (const config of [{}, healing]) {
+        const copy = await startWith(bucket, config, dir);
+        expect((await inState(copy, 'refused')).get('archive_error')).toContain('the data here is a copy');
+        await copy.kill();
+      }
+    }
+    const again = await startWith(bucket, {}, owner.dir);
+    await write(again, 'INCR', 'a');
+    await again.kill();
+  });
+
+  test('a replica whose directory has moved takes over, since it has followed the owner', async () => {
+    const bucket = makeDirectoryBucket();
+    const owner = await startWith(bucket, { 'repl-diskless-sync-delay': '0' });
+    await write(owner, 'SET', 'a', 1);
+    await ask(owner, 'SAVE');
+    const dir = copyOf(owner);
+    const replica = await startWith(bucket, { replicaof: `127.0.0.1 ${owner.address.port}`, save: '3600 1' }, dir);
+    await until('it knows that it follows the owner', () => readOwnership(dir)!.flags.includes(placeOf(dir)));
+    await owner.stop();
+    await replica.stop();
+    const moved = await startWith(bucket, {}, dir);
+    await write(moved, 'INCR', 'a');
+    expect((await infoOf(moved)).get('archive_state')).toBe('uploading');
+    await moved.kill();
+  });
+
+  test('a copy of all members of a group is refused, also after a failover', async () => {
+    const config = { ...makeDirectoryBucket().config, appendonly: 'yes', shards: '1' };
+    const members = await startMembers(config);
+    await write(members[0], 'SET', 'a', 1);
+    await Promise.all(members.map((member) => member.kill()));
+    const ports = members.map(({ address }) => address.port);
+    const copies = await Promise.all(members.map((each, i) => startMember(ports[i]!, ports, config, { dir: copyOf(each) })));
+    const refused = async (other?: Server) => await until('a primary is refused', async () => {
+      const states = await Promise.all(copies.map(async (copy) => (await infoOf(copy)).get('archive_state')));
+      return copies.find((copy, i) => copy !== other && states[i] === 'refused');
+    });
+    const first = await refused();
+    await until('it hands over', async () => await ask(first, 'GROUP', 'FAILOVER') === 'OK');
+    expect((await infoOf(await refused(first))).get('archive_error')).toContain('the data here is a copy');
+    await Promise.all(copies.map((copy) => copy.kill()));
   });
 });
 

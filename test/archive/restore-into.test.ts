@@ -56,6 +56,7 @@ test.runIf(isLong)('- stands for standard input and output', async () => {
 });
 
 test.runIf(isLong)('a target that evicts makes it fail, and a large value does not replace a key unasked', async () => {
+  await to.call('CONFIG', 'SET', 'value-compression', 'no');
   await run(to, ['SET large own', ['CONFIG', 'SET', 'database-maxmemory', '2 100kb allkeys-lru']]);
   expect(await restore()).toMatchObject({ code: 1, text: expect.stringContaining('has evicted') });
   expect(await to.pipeline([['GET', 'large'], ['DBSIZE']])).toEqual(['own', 2]);

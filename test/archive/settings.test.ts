@@ -1,5 +1,5 @@
 /** Users and a group's settings come back with the data, from the archive and from files. */
-import { chmodSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { chmodSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { ask, claimPorts, killMembers, nameOf, settled, startMember, startMembers } from '../group/members.ts';
@@ -58,18 +58,19 @@ test('only a user who may run ACL LIST gets the users, and another who waits for
   await until('the log says so', () => server.log.includes('without the users and settings'));
 });
 
-test.runIf((process.umask() & 0o044) === 0)('a snapshot with password hashes is world-readable only if the one before it was', async () => {
+test.runIf((process.umask() & 0o044) === 0)('no file with data is world-readable', async () => {
   const dir = makeTempDir();
-  const [server, path] = [await startTessera({ shards: 1, dir }), join(dir, 'dump.rdb')];
-  const savedMode = () => ask(server, 'SAVE').then(() => statSync(path).mode & 0o777);
-  expect(await savedMode()).toBe(0o644);
-  await ask(server, 'ACL', 'SETUSER', 'app', '>word');
-  expect(await savedMode()).toBe(0o644);
-  await until('the log warns', () => server.log.includes('is world-readable'));
-  chmodSync(path, 0o600);
-  expect(await savedMode()).toBe(0o600);
-  rmSync(path);
+  const server = await startTessera({ shards: 1, dir, config: { appendonly: 'yes' } });
+  const modeOf = (name: string) => statSync(join(dir, name)).mode & 0o777;
+  const savedMode = () => ask(server, 'SAVE').then(() => modeOf('dump.rdb'));
+  await ask(server, 'SET', 'key', 'value');
   expect(await savedMode()).toBe(0o640);
+  const logs = readdirSync(dir, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.aof'));
+  expect(new Set(logs.map(modeOf))).toEqual(new Set([0o640]));
+  chmodSync(join(dir, 'dump.rdb'), 0o644);
+  expect(await savedMode()).toBe(0o640);
+  chmodSync(join(dir, 'dump.rdb'), 0o600);
+  expect(await savedMode()).toBe(0o600);
 });
 
 test.runIf(isLong)('a moment has the users that it had, in a file, a running group, a standby and each node of a cluster', async () => {

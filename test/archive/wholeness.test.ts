@@ -2,6 +2,10 @@
 import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
+import { Catalog } from '../../src/archive/catalog.ts';
+import { FileStore } from '../../src/archive/file-store.ts';
+import { heartbeatName } from '../../src/archive/objects.ts';
+import { vaultOn } from '../../src/archive/open-vault.ts';
 import { ask } from '../group/members.ts';
 import { isLong } from '../support/long-run.ts';
 import type { Server } from '../support/server.ts';
@@ -30,6 +34,32 @@ async function startWithClock(bucket: Bucket, aheadOf: 'host' | 'host and bucket
   const server = await startWith(bucket, config).finally(() => vi.unstubAllEnvs());
   return { server, setAhead: (isAhead: boolean) => (isAhead ? writeFileSync(join(folder, 'ahead'), '') : rmSync(join(folder, 'ahead'))) };
 }
+
+test('a restore notices the loss of the last upload before a crash, also together with the heartbeat', async () => {
+  const bucket = makeDirectoryBucket();
+  const server = await startWith(bucket);
+  await write(server, 'SET', 'a', 1);
+  const before = await momentNow();
+  const catalog = new Catalog(vaultOn(new FileStore(bucket.directory), undefined));
+  const term = async () => (await catalog.line('main')).terms[0]!;
+  // The next heartbeat comes after a minute, and the stop of the server writes none.
+  await ask(server, 'CONFIG', 'SET', 'archive-interval', 20);
+  await until('the heartbeat has the new interval', async () => (await term()).heartbeat!.intervalMs === 20_000);
+  const { atMs, offset } = (await term()).heartbeat!;
+  await ask(server, 'CONFIG', 'SET', 'archive-interval', 1);
+  await write(server, 'SET', 'a', 2);
+  await until('the heartbeat has the new offset', async () => (await term()).heartbeat!.offset > offset);
+  await server.kill();
+  expect((await term()).heartbeat!.atMs).toBe(atMs);
+  const changes = join(bucket.directory, 'changes');
+  rmSync(join(changes, readdirSync(changes).toSorted().at(-1)!));
+  expect(await restore(bucket)).toEqual(outcome(1, /the object changes.* is missing/));
+  rmSync(join(bucket.directory, heartbeatName((await term()).id)));
+  const lost = await restore(bucket);
+  expect(lost).toEqual(outcome(1, /\.alive is missing, and perhaps the writes after/));
+  const last = /writes after (\S+Z)/.exec(lost.text)![1]!;
+  expect([last < before, (await restore(bucket, '--at', last)).code]).toEqual([true, 0]);
+});
 
 test("writes have the right time while the host's clock is ahead, and afterwards", async () => {
   const bucket = makeDirectoryBucket();

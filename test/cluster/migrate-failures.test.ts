@@ -211,3 +211,17 @@ describe('while the target takes its time', () => {
     expect(Number(await other.call('EXISTS', 'big', 'a'))).toBe(0);
   });
 });
+
+test.each([
+  [':1', '+OK', 0],
+  ["-ERR unknown command 'BLESS'", '+OK', 0],
+  ['-NOPERM no', '-ERR Target instance replied with error: NOPERM no', 1],
+  ['', reading.trim(), 1],
+])('a blessed key whose BLESS gets "%s" is deleted only if no mark is lost by it', async (answer, reply, kept) => {
+  const { client } = sources[0]!;
+  target.begin(at(([word]) => word === 'BLESS', answer === '' ? close : (_, socket) => void socket.write(`${answer}\r\n`)));
+  await client.pipeline([['MSET', 'a', 1, 'b', 2], ['BLESS', 'SET', 'a', 'NO-EVICT']]);
+  const raw = await client.callRaw('MIGRATE', '127.0.0.1', target.port, '', 0, 10_000, 'KEYS', 'a', 'b', 'none');
+  expect([String(raw).trim(), await client.call('EXISTS', 'a'), await client.call('EXISTS', 'b')]).toEqual([reply, kept, 0]);
+  expect(target.seen.filter((line) => line.includes('BLESS'))).toHaveLength(1);
+});

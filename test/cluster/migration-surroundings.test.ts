@@ -26,7 +26,8 @@ describe.each(['1', '2'])('with %s I/O threads', (doorCount) => {
   let relay: Relay;
 
   beforeAll(async () => {
-    cluster = await MixedCluster.start(['tessera', 'tessera'], { 'io-threads': doorCount }, { shards: 2 });
+    const config = { 'io-threads': doorCount, 'value-compression': 'no' };
+    cluster = await MixedCluster.start(['tessera', 'tessera'], config, { shards: 2 });
     [source, destination] = cluster.members as [ClusterMember, ClusterMember];
     relay = await Relay.open('127.0.0.1', await claimPort(), destination.port);
     await destination.client.call('CONFIG', 'SET', 'cluster-announce-port', relay.port);
@@ -54,6 +55,24 @@ describe.each(['1', '2'])('with %s I/O threads', (doorCount) => {
     await source.client.call('DEBUG', 'PAUSE-WALKS', 0);
     await whenIdle(source, destination);
     expect([await call('late'), await call('own')]).toEqual(['$3\r\nnew\r\n', '$3\r\nown\r\n']);
+  });
+
+  test('AUTH names the user as which the source logs in, and stays out of the slow log', async () => {
+    await destination.client.call('ACL', 'SETUSER', 'mover', 'on', '>secret', '+@all');
+    await source.client.call('CONFIG', 'SET', 'slowlog-log-slower-than', 0);
+    const move = ['MIGRATESLOTS', 'SLOTSRANGE', 3, 3, 'NODE', await destination.id(), 'AUTH', 'mover'];
+    expect(await source.client.call('CLUSTER', ...move)).toMatchObject({ text: 'ERR syntax error' });
+    for (const password of ['wrong', 'secret']) {
+      await source.client.call('CLUSTER', ...move, password);
+      await whenIdle(source, destination);
+    }
+    expect(await jobs(source)).toMatchObject([
+      { state: 'success' },
+      { message: expect.stringMatching(/WRONGPASS/) },
+      {},
+    ]);
+    expect(String(await source.client.callRaw('SLOWLOG', 'GET', -1))).not.toContain('secret');
+    await source.client.call('CONFIG', 'SET', 'slowlog-log-slower-than', 10_000);
   });
 
   test('a destination without memory for the keys leaves them where they are', async () => {
@@ -110,7 +129,7 @@ describe.each(['1', '2'])('with %s I/O threads', (doorCount) => {
     await source.when('they wait', async () =>
       String(await source.client.call('INFO', 'clients')).includes(`blocked_clients:${clients.length}`),
     );
-    await source.client.call('CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', 1, 1, 3, 16383, 'NODE', await destination.id());
+    await source.client.call('CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', 1, 1, 4, 16383, 'NODE', await destination.id());
     await source.sees(source.port, /slave/);
     for (const client of clients) {
       expect(String(await client.readReply())).toBe(`-MOVED 5 127.0.0.1:${relay.port}\r\n`);

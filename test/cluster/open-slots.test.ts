@@ -72,6 +72,19 @@ const failovers: readonly (readonly [Kind, Kind, Kind])[] = [
   ['tessera', 'tessera', 'valkey'],
 ];
 
+test('a key that moves keeps its mark against eviction', async () => {
+  await openSlot((shards = await startTwoShards({ source: ['tessera'], destination: ['tessera'] })));
+  const { source, destination } = shards;
+  expect(await source.client.call('BLESS', 'SET', left, 'NO-EVICT')).toBe(1);
+  expect(await source.client.call('MIGRATE', '127.0.0.1', destination.port, '', 0, 10_000, 'KEYS', moved, left)).toBe(
+    'OK',
+  );
+  const replies = await destination.client.pipeline(
+    [moved, left].flatMap((key) => [['ASKING'], ['BLESS', 'GET', key]]),
+  );
+  expect(replies).toEqual(['OK', [], 'OK', ['NO-EVICT']]);
+});
+
 describe('the destination fails over', () => {
   for (const [primary, replica, other] of failovers) {
     const kinds: Kinds = { source: [other], destination: [primary, replica] };

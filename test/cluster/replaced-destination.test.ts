@@ -1,9 +1,9 @@
 /** What an import that has failed leaves behind, on a connection or on a replica of its destination, does not get into the next one. */
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { encodeRequest } from '../../src/protocol/encode-request.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import { connect } from '../support/start-server.ts';
-import { migrate } from './migration-support.ts';
+import { migrate, whenIdle } from './migration-support.ts';
 import { MixedCluster } from './mixed-cluster.ts';
 import type { ClusterMember } from './mixed-cluster.ts';
 
@@ -54,7 +54,52 @@ test('what is left on the connection of a failed attempt is not applied to the n
   await destination.when('the import is over', async () => (await destination.client.callRaw('CLUSTER', 'INFO')).includes('migration_active_tasks:0'));
 });
 
-test('keys that were deleted after a failover during an import do not come back with the next one', async () => {
+const answerTo = async (line: string) => String(await destination.client.callRaw(...line.split(' '))).trimEnd();
+
+describe('behind the back of an import', () => {
+  let client: RespClient;
+  let attempt = 0;
+  const say = async (word: string, ...words: readonly (string | number | Uint8Array)[]) =>
+    String(await client.callRaw('CLUSTER', 'SYNCSLOTS', word, String(attempt).repeat(40), ...words));
+
+  beforeEach(async () => {
+    attempt++;
+    client = await connect(destination.server);
+    await say('ESTABLISH', await source.id(), 0, 0);
+    await say('DATA', 0, Buffer.concat([kept, deleted].map((key) => encodeRequest('SET', key, 'v'))));
+    await say('SYNC', 'LIBRARIES');
+    return async () => {
+      client.close();
+      await whenIdle(destination);
+    };
+  });
+
+  test('no command deletes its keys, or serves them before they are all there', async () => {
+    const refusal = '-ERR the slot 0 is being imported by this node';
+    expect(await answerTo('TRIMSLOTS RANGES 1 0 0')).toBe(refusal);
+    expect(await answerTo('CLUSTER FLUSHSLOT 0')).toBe(refusal);
+    expect(await answerTo(`CLUSTER SETSLOT 0 NODE ${await destination.id()}`)).toBe('-ERR Slot import in progress.');
+    expect(await answerTo('INFO keyspace')).toContain('keys=2,');
+  });
+
+  test.each([[3, 4, 3], [0, 1, 1]])('two keys are not taken for %i to %i', async (least, most, shown) => {
+    const reason = `the destination has 2 keys in the slots, and the source ${shown}`;
+    expect(await say('TAKE', 9, least, most)).toBe(`-ABORTED ${reason}\r\n`);
+  });
+
+  test('a reload fails it', async () => {
+    expect(await answerTo('DEBUG RELOAD')).toBe('+OK');
+    expect(await say('TAKE', 9, 2, 2)).toBe('-ABORTED a database was flushed\r\n');
+  });
+
+  test('an error within a transaction fails it', async () => {
+    const commands = [['MULTI'], ['SET', kept, 'v', 'NEWOPTION'], ['EXEC']];
+    await say('DATA', 0, Buffer.concat(commands.map((words) => encodeRequest(...words))));
+    expect(await say('TAKE', 9, 2, 2)).toBe('-ABORTED ERR syntax error\r\n');
+  });
+});
+
+test('a replica that is promoted during an import drops its copies, and the next import brings no deleted key', async () => {
   // The test speaks as the source does, so that the import is under way for as long as it takes.
   const say = async (...words: readonly (string | number | Uint8Array)[]): Promise<string> => String(await destination.client.callRaw('CLUSTER', 'SYNCSLOTS', ...words));
   expect(await say('ESTABLISH', taskId, await source.id(), 0, 0)).toBe('+OK\r\n');
@@ -64,6 +109,7 @@ test('keys that were deleted after a failover during an import do not come back 
   expect(String(await replica.client.call('CLUSTER', 'FAILOVER', 'TAKEOVER'))).toBe('OK');
   await source.sees(replica.port, /^master$/);
   await destination.sees(destination.port, /slave/);
+  await replica.when('it has dropped the copies', async () => await replica.client.call('DBSIZE') === 0);
   const ask = (line: string) => source.client.call(...line.split(' '));
   await source.client.call('HSET', '{06S}own', 'f', 'v');
   await source.when('the index is made', async () => await ask('FT.CREATE i SCHEMA f TAG') === 'OK');

@@ -10,7 +10,7 @@ export interface Exception {
 
 export const ofGroup: readonly Exception[] = [
   { says: 'Ids of clients are large', lines: /^CLIENT ID$/ },
-  { says: 'the connection, or [its own clients]', cases: /: CLIENT (KILL closes other|LIST knows subscribers)/ },
+  { says: 'its own clients', cases: /: CLIENT (KILL closes other|LIST knows subscribers)/ },
   { says: 'without ids include the links of replicas', lines: /^CLIENT (LIST|KILL) TYPE (replica|slave|master)$/i },
   { says: 'an error such as OOM shows only then', cases: /: memory that is full/, lines: /^(SET a 1|EXEC)$/ },
   { says: 'WAIT counts the replicas', cases: /: WAIT without replicas/ },

@@ -18,13 +18,17 @@ const notes = 'the notes to a key specification are prose and are left out';
 
 export const differences: readonly Difference[] = [
   { script: 'command', line: /^COMMAND INFO (set|getex|GET set)$/, reason: notes },
-  { script: 'command', line: /^COMMAND INFO (client|cluster)$/, reason: 'has the subcommands of newer versions and of Valkey' },
+  { script: 'command', line: /^COMMAND INFO (client|cluster|config)$/, reason: 'has the subcommands of newer versions and of Valkey' },
   { script: 'bitmap', line: 'COMMAND LIST FILTERBY ACLCAT bitmap', reason: 'has BITRANGEINTARRAY, which is newer' },
   {
     script: 'client', line: 'CLIENT SETNAME "a\\x00b"', reason: defect,
     answer: '-ERR Client names cannot contain spaces, newlines or special characters.',
   },
   { script: 'lists', line: /^LSET l -?92233720368547758\d+ x$/, reason: defect, answer: '-ERR index out of range' },
+  {
+    script: 'scripting', line: /^EVAL "error\('a\\\\nb'/,
+    reason: 'the reference leaves a line feed in an error, which ends it early for clients',
+  },
   { script: 'debug', line: /^DEBUG DIGEST(-VALUE sorted.*)?$/, reason: digest },
   { script: 'sets', line: 'DUMP one', reason: 'a dumped set has the form that redis-server 7.0 reads' },
   { script: 'stream', line: 'DUMP r', reason: 'a dumped stream has the form that redis-server 7.0 reads' },

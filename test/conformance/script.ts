@@ -3,7 +3,7 @@
  * redis-cli's quoting, `# ` starts a comment, and `!` starts a directive:
  *
  *   !server maxmemory 1mb    head of the file: both servers start with this directive
- *   !reference 8.6.3         head: the answers are those of this redis-server, which has what the usual one has not yet
+ *   !reference 9.1.2         head: the answers are those of this server, which has what the usual one has not
  *   !protocol 2              head: the whole script, in a case: that case, in this protocol only
  *   !case title              a fresh connection and an empty server; needed before the first command
  *   !client b                the next lines go over the connection named b (opened on first use)

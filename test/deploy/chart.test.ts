@@ -16,9 +16,20 @@ test.each(['alerts.yml', 'dashboard.json'])('the chart, which can read only its 
   expect(readFileSync(`${chart}/files/${name}`, 'utf8')).toBe(readFileSync(`${root}/deploy/monitoring/${name}`, 'utf8'));
 });
 
+const policyOf = (setting: string) => render(setting).find(({ kind }) => kind === 'NetworkPolicy');
+
 describe.runIf(isLong && has('helm'))('with helm', () => {
   test.each(['single', 'group', 'cluster'])('the mode %s passes lint', (mode) => {
     expect(helm('lint', '--strict', chart, '--set', `mode=${mode}`)).toContain('0 chart(s) failed');
+  });
+
+  test("a cluster's bus without TLS is only open to its own pods", () => {
+    expect(policyOf('mode=cluster').spec.ingress).toEqual([
+      { from: [{ podSelector: { matchLabels: expect.any(Object) } }], ports: [{ port: 6379 }, { port: 16379 }] },
+      { ports: [{ port: 6379 }, { port: 8080 }] },
+    ]);
+    expect(policyOf('mode=cluster,networkPolicy.enabled=true').spec.ingress.map(({ from }: { from: unknown[] }) => from.length)).toEqual([1, 1, 1]);
+    expect([policyOf('mode=group'), policyOf('mode=cluster,tls.existingSecret=tls')]).toEqual([undefined, undefined]);
   });
 
   test("a container that fails a probe does not get the pod's grace period", () => {
@@ -28,9 +39,9 @@ describe.runIf(isLong && has('helm'))('with helm', () => {
   });
 
   test.each([
-    ['cores=2', 'maxmemory 1306mb'], ['resources.limits.memory=1.5G', 'maxmemory 843mb'], ['cores=4', 'maxmemory 1081mb'], ['config.maxmemory=0', 'maxmemory 0'],
-    ['config.appendonly=false', 'appendonly no'], ['config.save=', 'save ""'], ['config.maxmemory=null', 'maxmemory 1306mb'],
-    ['archive.url=s3://bucket/shop,config.archive-buffer-size=1gb', 'maxmemory 538mb'], ['config.maxmemory=1000000000', 'maxmemory 1000000000'],
+    ['cores=2', 'maxmemory 1536mb'], ['resources.limits.memory=1.5G', 'maxmemory 1011mb'], ['cores=4', 'maxmemory 1332mb'], ['config.maxmemory=0', 'maxmemory 0'],
+    ['config.appendonly=false', 'appendonly no'], ['config.save=', 'save ""'], ['config.maxmemory=null', 'maxmemory 1536mb'],
+    ['archive.url=s3://bucket/shop,config.archive-buffer-size=1gb', 'maxmemory 666mb'], ['config.maxmemory=1000000000', 'maxmemory 1000000000'],
     ['mode=group', 'group-present-as-primary yes'], ['group.presentAsPrimary=false', 'group-present-as-primary no'],
     ['users.a.rules=,users.a.existingSecret=all,users.a.passwordKey=k', 'user-password-file a /secrets/users/a/k /secrets/users/a/second-k'],
   ])('%s gives %s', (setting, line) => {
@@ -38,7 +49,7 @@ describe.runIf(isLong && has('helm'))('with helm', () => {
   });
 
   test.each([
-    ['mode=sentinel', 'mode'], ['group.members=4', 'members'], ['resources.limits.memory=256Mi', 'has to be at least 370Mi'], ['mode=single,witness=true', 'witness needs'],
+    ['mode=sentinel', 'mode'], ['group.members=4', 'members'], ['resources.limits.memory=256Mi', 'has to be at least 288Mi'], ['mode=single,witness=true', 'witness needs'],
     ['mode=cluster,cluster.primaries=2', 'needs witness=true'], ['config.port=7000', 'the chart decides it'], ['config.requirepass-file=/x', 'the chart decides it'],
     ['mode=cluster,persistence.enabled=false', 'would lose all data'], ['cluster.primaries=5', 'need mode=cluster'], ['archive.keySecret=key', 'need archive.url'],
     ['archive.url=file:///backups', 'a volume of its own'], ['config.shards=16', 'set cores'], ['config.maxmemory=4gb', 'has to be below'],

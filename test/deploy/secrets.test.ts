@@ -41,21 +41,25 @@ test('a server takes new passwords from its files, and keeps them when a file is
   await server.kill();
 });
 
-test('a member with a password is never open, and gives it to a group that has none', async () => {
+test('a member with a password is never open, and a second one closes a group that has none', async () => {
   const path = fileWith('sesame');
   const config = { shards: '1' };
   const servers = await startMembers(config);
-  const [primary, replica] = servers;
-  await replica.kill();
-  // Earlier releases have no record of what was applied.
-  rmSync(join(replica.dir, `group-${replica.address.port}.applied`));
+  const [primary, ...replicas] = servers;
   const ports = servers.map(({ address }) => address.port);
-  const guarded = await startMember(replica.address.port, ports, { ...config, 'requirepass-file': path }, { dir: replica.dir });
-  expect(await isClosed(guarded)).toBe(true);
-  await until('the group has the password', async () => await isClosed(primary) && await writes(guarded, 'sesame'));
+  for (const { address: { port }, dir } of replicas) {
+    expect(await isClosed(primary)).toBe(false);
+    await servers[ports.indexOf(port)]!.kill();
+    // Without its record the member cannot tell that the password is new.
+    rmSync(join(dir, `group-${port}.applied`));
+    const guarded = await startMember(port, ports, { ...config, 'requirepass-file': path }, { dir });
+    expect(await isClosed(guarded)).toBe(true);
+    await until('it serves', () => writes(guarded, 'sesame'));
+  }
+  await until('the group has the password', () => isClosed(primary));
 });
 
-test.runIf(isLong)("one member's file changes the group's password, an old file takes nothing back, and one that changed during a stop counts", async () => {
+test.runIf(isLong)("two members' files change the group's password, an old file takes nothing back, and one that changed during a stop counts", async () => {
   const ports = await claimPorts(3);
   const files = ports.map(() => fileWith('old'));
   let servers = await Promise.all(ports.map((port, i) => startMember(port, ports, { 'requirepass-file': files[i]!, appendonly: 'yes' }, { shards: 1 })));
@@ -63,7 +67,7 @@ test.runIf(isLong)("one member's file changes the group's password, an old file 
   await allTake('old');
   await servers[2]!.kill();
   writeFileSync(files[2]!, 'old');
-  writeFileSync(files[1]!, 'new');
+  for (const file of files.slice(0, 2)) writeFileSync(file, 'new');
   await until('the others have it', () => writes(servers[0]!, 'new'));
   servers[2] = await restart(servers[2]!);
   await allTake('new');

@@ -1,108 +1,85 @@
-/** The snippets of docs/group-clients.md write to a group before and after its primary is killed or hangs. */
-import { spawn, spawnSync } from 'node:child_process';
+/**
+ * The snippets of docs/group-clients.md execute a write once whose reply is late or lost, and go on at a new primary.
+ * A replica is stopped first, so the primary executes each library's INCR, but withholds the reply.
+ */
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { createRequire } from 'node:module';
 import { connect, createServer } from 'node:net';
-import { delimiter, join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { atExit } from '../support/at-exit.ts';
 import { hasRedis } from '../support/redis-binary.ts';
+import { until } from '../support/until.ts';
 import { blocksOf, Reader } from './reader.ts';
+import { glide, type Library, libraries as usual } from './snippet-programs.ts';
 
-interface Library {
-  readonly name: string;
-  /** The interpreter, with the option that takes a program's text. */
-  readonly command: readonly [string, ...string[]];
-  /** A program that fails if the library is not installed. */
-  readonly probe: string;
-  /** Returns a program that sets `key` to the value of the key `phase`, until that is `after`. */
-  readonly program: (snippet: string, key: string) => string;
-}
+const hosts = ['127.0.0.2', '127.0.0.3', '127.0.0.4'];
+const backlog = 32;
+const patienceMs = 60_000;
 
-const root = join(import.meta.dirname, '../..');
-/** `.ci/install` puts valkey-glide next to a directory of the PATH. */
-const paths = [root, ...process.env['PATH']!.split(delimiter)];
-
-function inNode(name: string, module: string, imported: string): Library {
-  let path = module;
-  try {
-    path = createRequire(import.meta.url).resolve(module, { paths });
-  } catch {
-    // The probe will fail.
-  }
-  const probe = `const { ${imported} } = require('${path}');`;
-  const program = (snippet: string, key: string): string => `${probe} const password = 'PASSWORD';
-    (async () => {
-      ${snippet}
-      for (let phase; phase !== 'after'; await new Promise((resolve) => setTimeout(resolve, 100))) {
-        try { const read = await redis.get('phase'); await redis.set('${key}', read); phase = read; } catch {}
-      }
-      process.exit();
-    })();`;
-  return { name, command: [process.execPath, '-e'], probe, program };
-}
-
-const redisPy: Library = {
-  name: 'redis-py',
-  command: [process.env['TEST_PYTHON'] ?? '/usr/bin/python3', '-c'],
-  probe: 'import redis',
-  program: (
-    snippet,
-    key,
-  ) => `import time\nfrom redis import ConnectionError, TimeoutError\npassword = 'PASSWORD'\n${snippet}
-while True:
-    try:
-        phase = redis.get('phase')
-        redis.set('${key}', phase)
-        if phase == b'after': break
-    except (ConnectionError, TimeoutError): pass
-    time.sleep(0.1)`,
-};
-
-const redisRb: Library = {
-  name: 'redis-rb',
-  command: ['ruby', '-e'],
-  probe: 'require "redis"',
-  program: (snippet, key) => `require 'redis'; password = 'PASSWORD'\n${snippet}
-    loop do
-      sleep 0.1
-      redis.set('${key}', phase = redis.get('phase'))
-      break if phase == 'after'
-    rescue Redis::BaseConnectionError
-    end`,
-};
-
-const phpredis: Library = {
-  name: 'phpredis',
-  command: ['php', '-r'],
-  probe: 'new Redis();',
-  program: (snippet, key) => `$password = 'PASSWORD';
-    for (;; usleep(100000)) {
-      try {
-        ${snippet}
-        if ($redis->set('${key}', $phase = $redis->get('phase')) && $phase === 'after') break;
-      } catch (RedisException $error) {}
-    }`,
-};
-
-const isInstalled = ({ command: [interpreter, option], probe }: Library): boolean =>
-  spawnSync(interpreter, [option!, probe]).status === 0;
-
-const javaScript = [inNode('ioredis', 'ioredis', 'Redis'), inNode('node-redis', '@redis/client', 'createSentinel')];
+const cli = (host: string): string => `redis-cli -h ${host} -a PASSWORD --no-auth-warning`;
 
 describe.runIf(hasRedis()).each([
-  { presents: 'no', fault: 'dies', libraries: [...javaScript, redisPy, redisRb, phpredis] },
-  { presents: 'no', fault: 'hangs', libraries: [...javaScript, redisPy] },
-  { presents: 'yes', fault: 'dies', libraries: [inNode('valkey-glide', '@valkey/valkey-glide', 'GlideClient')] },
-])('with group-present-as-primary $presents, and a primary that $fault', ({ presents, fault, libraries }) => {
+  { fault: 'is slow', presents: 'yes', libraries: [...usual, glide] },
+  { fault: 'dies', presents: 'no', libraries: usual },
+  { fault: 'dies', presents: 'yes', libraries: [glide] },
+  { fault: 'hangs', presents: 'no', libraries: usual },
+  { fault: 'hangs', presents: 'yes', libraries: [glide] },
+  { fault: 'loses its host', presents: 'yes', libraries: [...usual, glide] },
+])('with group-present-as-primary $presents, and a primary that $fault', ({ fault, presents, libraries }) => {
   const endings = new AsyncDisposableStack();
-  const witness = 'redis-cli -h 10.0.0.3 -a PASSWORD --no-auth-warning';
-  const installed = libraries.filter(isInstalled);
+  const installed = libraries.filter((library) => library.isInstalled());
+  const writers = new Map<Library, Writer>();
   let reader: Reader;
+  /** The primary, the replica that is stopped, and the member behind the load balancer. */
+  let members: [primary: string, stopped: string, other: string];
 
-  /** Stands in for the load balancer, and sends every client to the witness. */
+  class Writer {
+    /** `ok` or `error` for each key. */
+    readonly outcomes = new Map<string, string>();
+    readonly command: readonly string[];
+    readonly #input;
+
+    constructor(command: readonly string[]) {
+      const child = spawn(command[0]!, command.slice(1), { stdio: ['pipe', 'pipe', 'ignore'] });
+      atExit(() => child.kill('SIGKILL'));
+      endings.defer(() => void child.kill('SIGKILL'));
+      this.command = command;
+      this.#input = child.stdin.on('error', () => {});
+      createInterface(child.stdout).on('line', (line) => this.outcomes.set(...(line.split(' ') as [string, string])));
+    }
+
+    increment(key: string): void {
+      this.#input.write(`${key}\n`);
+    }
+
+    async outcomeOf(key: string): Promise<string> {
+      await until(`INCR ${key} ends`, () => this.outcomes.has(key), patienceMs);
+      return this.outcomes.get(key)!;
+    }
+
+    /** Goes on as an application would, until an increment succeeds. */
+    async succeed(key: string): Promise<void> {
+      await until(
+        `INCR ${key} succeeds`,
+        async () => {
+          this.outcomes.delete(key);
+          this.increment(key);
+          return (await this.outcomeOf(key)) === 'ok';
+        },
+        patienceMs,
+      );
+    }
+  }
+
+  /** Returns a library's snippet with the primary as its first Sentinel. */
+  function snippetOf({ name }: Library): string {
+    const text = reader.here(blocksOf('docs/group-clients.md', name)[0]!.text);
+    return text.replaceAll(/127\.0\.0\.[234]/g, (host) => members[hosts.indexOf(host)]!);
+  }
+
   async function startBalancer(): Promise<void> {
-    const address = { host: reader.here('10.0.0.3'), port: Number(reader.here('6379')) };
+    const address = { host: members[2], port: Number(reader.here('6379')) };
     const balancer = createServer((client) => {
       const member = connect(address).on('error', () => client.destroy());
       client.on('error', () => member.destroy());
@@ -112,42 +89,52 @@ describe.runIf(hasRedis()).each([
     endings.defer(() => void balancer.close());
   }
 
-  function start({ name, command: [interpreter, option], program }: Library): void {
-    const snippet = reader.here(blocksOf('docs/group-clients.md', name)[0]!.text);
-    const child = spawn(interpreter, [option!, program(snippet, name)], { stdio: 'ignore' });
-    atExit(() => child.kill('SIGKILL'));
-    endings.defer(() => void child.kill('SIGKILL'));
+  async function pidOf(host: string): Promise<number> {
+    return Number(/process_id:(\d+)/.exec(await reader.run(`${cli(host)} INFO server`))![1]);
   }
 
-  async function freeze(host: string): Promise<void> {
-    const info = await reader.run(`redis-cli -h ${host} -a PASSWORD --no-auth-warning INFO server`);
-    const pid = Number(/process_id:(\d+)/.exec(info)![1]);
-    process.kill(pid, 'SIGSTOP');
-    endings.defer(() => void process.kill(pid, 'SIGKILL'));
+  /** The system ignores new connections to a stopped process whose backlog is full, as a lost host does. */
+  function fillBacklog(host: string): void {
+    for (let i = 0; i < 2 * backlog; i++) {
+      const socket = connect({ host, port: Number(reader.here('6379')) }).on('error', () => {});
+      endings.defer(() => void socket.destroy());
+    }
   }
 
   beforeAll(async () => {
     if (installed.length === 0) return;
     reader = endings.use(await Reader.withPorts());
-    const [member, voter] = blocksOf('docs/high-availability.md')[0]!.text.replaceAll(/ +#.*/g, '').split('\n');
-    for (const [at, command] of [member, member, voter].entries()) {
-      await reader.run(`${command} --group-present-as-primary ${presents}`, `10.0.0.${at + 1}`);
-    }
-    await reader.waitFor(`${witness} SET phase before`, 'OK');
+    const [member] = blocksOf('docs/high-availability.md')[0]!.text.replaceAll(/ +#.*/g, '').split('\n');
+    const timeout = `--group-timeout ${fault === 'is slow' ? 15_000 : 2000}`;
+    const options = `--group-present-as-primary ${presents} --tcp-backlog ${backlog} ${timeout}`;
+    for (const host of hosts) await reader.run(`${member} ${options}`, host);
+    const info = (host: string): string => `${cli(host)} INFO group`;
+    await reader.waitFor(hosts.map(info).join('\n'), 'group_in_sync_members:3');
+    const answer = await reader.run(`${cli(hosts[0]!)} SENTINEL GET-MASTER-ADDR-BY-NAME mymaster`);
+    const primary = /127[\d.]+/.exec(answer)![0];
+    members = [primary, ...hosts.filter((host) => host !== primary)] as typeof members;
+    const [primaryPid, replicaPid] = [await pidOf(primary), await pidOf(members[1])];
     await startBalancer();
-    installed.forEach(start);
-    for (const { name } of installed) await reader.waitFor(`${witness} GET ${name}`, 'before');
-    await reader.waitFor('tessera group status c:6379 --pass PASSWORD', '2 of 2 copies in sync');
-    const primary = await reader.run(`${witness} SENTINEL GET-MASTER-ADDR-BY-NAME mymaster`);
-    const host = /127[\d.]+/.exec(primary)![0];
-    await (fault === 'dies' ? reader.stopOn(host) : freeze(host));
-    await reader.waitFor(`${witness} SET phase after`, 'OK');
+    for (const library of installed) writers.set(library, new Writer(library.command(snippetOf(library))));
+    for (const writer of writers.values()) await writer.succeed('before');
+
+    process.kill(replicaPid, 'SIGSTOP');
+    for (const [{ name }, writer] of writers) writer.increment(name);
+    await reader.waitFor(`${cli(members[2])} INFO keyspace`, `keys=${installed.length + 1},`);
+    // The libraries give up by their timeouts before the primary gives up the replica.
+    if (fault === 'is slow') for (const [{ name }, writer] of writers) await writer.outcomeOf(name);
+    else process.kill(primaryPid, fault === 'dies' ? 'SIGKILL' : 'SIGSTOP');
+    if (fault === 'loses its host') fillBacklog(primary);
+    process.kill(replicaPid, 'SIGCONT');
   });
 
   afterAll(() => endings.disposeAsync());
 
-  test.for(libraries)('$name writes to the new primary', async (library, { skip }) => {
+  test.for(libraries)('$name has incremented once, and it and a new client go on', async (library, { skip }) => {
     if (!installed.includes(library)) skip('the library is not installed');
-    await expect(reader.waitFor(`${witness} GET ${library.name}`, 'after')).resolves.toBeUndefined();
+    const writer = writers.get(library)!;
+    await writer.outcomeOf(library.name);
+    await Promise.all([writer.succeed('after'), new Writer(writer.command).succeed('after')]);
+    expect(await reader.run(`${cli(members[2])} GET ${library.name}`)).toBe('"1"\n');
   });
 });

@@ -2,6 +2,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { footprintFiles } from '../../bench/support/footprint.ts';
 import { resultOf, stalePages } from '../../bench/support/results.ts';
 import { suiteFiles } from '../../bench/support/suite.ts';
 import { brokenLinks } from './broken-links.ts';
@@ -26,8 +27,9 @@ test('the figures and charts that pages quote are those of bench/results', () =>
   expect(globSync(['*.md', 'docs/**/*.md'], { cwd: root }).filter((page) => read(page).includes('[?]('))).toEqual([]);
 });
 
-test("the chart and the figures of Redis's suite are those of its table (node bench/suite.ts)", () => {
-  for (const [file, text] of suiteFiles(resultOf('suite'))) expect(read(`bench/results/${file}`)).toBe(text);
+test('the charts and figures of the suite and the footprint are those of their tables (node bench/suite.ts)', () => {
+  const files = [...suiteFiles(resultOf('suite')), ...footprintFiles(resultOf('footprint'))];
+  for (const [file, text] of files) expect(read(`bench/results/${file}`)).toBe(text);
 });
 
 test('no figure is quoted twice', () => {

@@ -38,8 +38,9 @@ const crowd =
   (server, ends) =>
     times(count, () => open(server, ends, bytes).resume());
 const counting = (key: string) => `for i = 1, 30 do redis.call('INCR', ${key}) end`;
+const plain = set('value-compression', 'no');
 const cache = [
-  set('maxmemory', '12mb', 'maxmemory-policy', 'allkeys-lru'),
+  set('maxmemory', '12mb', 'maxmemory-policy', 'allkeys-lru', 'value-compression', 'no'),
   fill(1500, "'SET', 'page:' .. i, string.rep('x', 8000)"),
 ];
 
@@ -127,8 +128,8 @@ export const incidents: Readonly<Record<string, Incident>> = {
   ],
   'hot-key': [/^hot-key the key views.*INCR.*culprit/, every(10, 300, () => ['INCR', 'views'])],
   'one-hash-tag': [/^hot-shard .*culprit/, every(10, 300, () => ['INCR', any('{shop}', 300)])],
-  'full-memory': [/^out-of-memory .*page:\*/, cache[1]!, set('maxmemory', '10mb')],
-  'full-database': [/^database-full database 0/, cache[1]!, set('database-maxmemory', '0 5mb noeviction')],
+  'full-memory': [/^out-of-memory .*page:\*/, plain, cache[1]!, set('maxmemory', '10mb')],
+  'full-database': [/^database-full database 0/, plain, cache[1]!, set('database-maxmemory', '0 5mb noeviction')],
   'small-cache': [/^evicting .*culprit/, ...cache, every(20, 20, () => ['SET', `new:${serial++}`, text(8000)])],
   'queue-without-consumer': [/^growing-key queue:mail grows/, every(20, 10, () => ['LPUSH', 'queue:mail', text(300)])],
   'slow-consumer': [

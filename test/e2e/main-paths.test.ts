@@ -1,5 +1,5 @@
 /** The main path of each feature on a real server. They share servers, since a start costs more than most of them. */
-import { readFileSync } from 'node:fs';
+import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { MixedCluster, type ClusterMember } from '../cluster/mixed-cluster.ts';
@@ -9,6 +9,7 @@ import { encodeCommand, type RespClient } from '../support/resp-client.ts';
 import { decodeReply } from '../support/resp-reply.ts';
 import type { Server } from '../support/server.ts';
 import { connect, type StartOptions, startTessera } from '../support/start-server.ts';
+import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
 
 const keys = Array.from({ length: 2000 }, (_, i) => `key:${i}`);
@@ -83,12 +84,12 @@ describe('a server of a large host', () => {
   test('evicts at maxmemory', async () => {
     const [client] = two();
     const limit = Number(await fieldOf(client, 'used_memory')) + 1_000_000;
-    await say(client, `CONFIG SET maxmemory ${limit} maxmemory-policy allkeys-lru`);
+    await say(client, `CONFIG SET maxmemory ${limit} maxmemory-policy allkeys-lru value-compression no`);
     expect(new Set(await fill(client))).toEqual(new Set(['OK']));
     await until('it is within its limit', async () => Number(await fieldOf(client, 'used_memory')) <= limit);
     const [kept, evicted] = [Number(await client.call('DBSIZE')), Number(await fieldOf(client, 'evicted_keys'))];
     expect([kept > 0, evicted > 0, kept + evicted]).toEqual([true, true, keys.length]);
-    await say(client, 'CONFIG SET maxmemory 0');
+    await say(client, 'CONFIG SET maxmemory 0 value-compression yes');
   });
 });
 
@@ -134,7 +135,9 @@ describe('a server with files', () => {
   test('has all keys after kill -9, in its snapshot and in its AOF', async () => {
     expect(await client.call('SAVE')).toBe('OK');
     await server.kill();
-    expect(await valuesAt({ dir: server.dir })).toEqual(keys.map(valueOf));
+    const dir = makeTempDir('snapshot');
+    cpSync(join(server.dir, 'dump.rdb'), join(dir, 'dump.rdb'));
+    expect(await valuesAt({ dir })).toEqual(keys.map(valueOf));
     expect(await valuesAt({ dir: server.dir, config })).toEqual(keys.map(valueOf));
   });
 });

@@ -36,7 +36,7 @@ export interface Use {
 export const withoutExample: Readonly<Record<string, RegExp>> = {
   'they need a cluster, a group or another server':
     /^(cluster|group|sentinel|trimslots|asking|readonly|readwrite|migrate|failover|p?sync|replconf|(replica|slave)of)/,
-  'only nodes send them': /^(_ft\.|ft\._|client\|(act-as|relay|import-source)|pubsub\|(patterns|receivers))/,
+  'only nodes send them': /^(_ft\.|_ts\.|ft\._|client\|(act-as|relay|import-source)|pubsub\|(patterns|receivers))/,
   'they write files, or end or hold up clients':
     /^(bg|save|backup|shutdown|quit|monitor|client\|pause|config\|rewrite|acl\|(load|save)|module\|(un)?load)|\|kill$/,
   'they are for people who look into a server':
@@ -50,7 +50,7 @@ const script = "return redis.call('get', KEYS[1])";
 const library = `#!lua name=example
 redis.register_function{function_name='read', flags={'no-writes'}, callback=function(KEYS) ${script} end}`;
 
-const fillers: Readonly<Record<string, (size: Size) => Word>> = {
+export const fillers: Readonly<Record<string, (size: Size) => Word>> = {
   bytes: ({ bytes }) => randomBytes(bytes),
   document: documentOf,
   script: () => script,
@@ -109,7 +109,7 @@ function readLine(line: string): Example {
   };
 }
 
-function idOf(command: string): number {
+export function idOf(command: string): number {
   const [name, sub] = command.toLowerCase().split(' ');
   return names.indexOf(names.includes(`${name}|${sub}`) ? `${name}|${sub}` : name!);
 }

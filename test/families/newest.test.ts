@@ -1,4 +1,4 @@
-/** What Redis 8.10 and 8.12 and Valkey 9.2 add to time series, count-min sketches, JSON and EXEC. */
+/** What Redis 8.10 and 8.12 and Valkey 9.2 add to time series, count-min sketches, JSON, EXEC and older commands. */
 import { createClient } from '@redis/client';
 import timeSeries from '@redis/time-series';
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
@@ -109,4 +109,42 @@ test('a condition of EXEC needs the right to read its key', async () => {
   await run('ACL SETUSER some on nopass +@all ~mine; AUTH some x', other);
   expect([await last('MULTI; INCR mine; EXEC NX mine', other), await last('MULTI; EXEC XX mine', other), await last('MULTI; INCR mine; EXEC NX theirs', other)])
     .toEqual([[1], [], expect.stringMatching(/^EXECABORT.*NOPERM/)]);
+});
+
+describe('options of Valkey 9.2', () => {
+  test('MOVE with REPLACE works for clients, in transactions and in scripts', async () => {
+    const script = "return(redis.call('MOVE',KEYS[1],1,'REPLACE'))";
+    expect(await last('HSET k f 1; MOVE k 1; RPUSH k a; MOVE k 1 REPLACE')).toBe(1);
+    expect(await last('SET k 2; MULTI; MOVE k 1 REPLACE; EXEC')).toEqual([1]);
+    expect(await last(`SET k 3; EVAL ${script} 1 k`)).toBe(1);
+    expect(await run('EXISTS k; SELECT 1; GET k; SELECT 0')).toEqual([0, 'OK', '3', 'OK']);
+  });
+
+  test('COMMAND GETKEYS and ACL DRYRUN take the extra word of a command, and no other', async () => {
+    expect(await run('COMMAND GETKEYS MOVE k 1 REPLACE; COMMAND GETKEYS SISMEMBER s a xx')).toEqual([['k'], ['s']]);
+    expect(await run('ACL DRYRUN default MOVE k 1 REPLACE; ACL DRYRUN default SISMEMBER s a XX')).toEqual(['OK', 'OK']);
+    expect(await run('COMMAND GETKEYS MOVE k 1 XX; ACL DRYRUN default SISMEMBER s a XX XX')).toEqual([
+      'ERR Invalid number of arguments specified for command', "ERR wrong number of arguments for 'sismember' command",
+    ]);
+  });
+
+  test('XX tells a missing key from a missing member', async () => {
+    await run('SADD s a; ZADD z 1 a');
+    expect(await run('SISMEMBER s a XX; SISMEMBER s b xx; SISMEMBER none a XX')).toEqual([1, 0, -1]);
+    expect(await last('SISMEMBER s a NX')).toBe("ERR wrong number of arguments for 'sismember' command");
+    expect(await run('ZRANGE z 0 0 XX; ZRANGE z 1 1 XX; ZRANGE none 0 0 XX')).toEqual([['a'], [], null]);
+    expect(await run('ZREVRANGEBYSCORE none 1 0 XX; ZRANGEBYLEX none - +')).toEqual([null, []]);
+    expect(await run('ZRANGEBYSCORE none 0 1 XX; ZREVRANGE none 0 1 XX')).toEqual([null, null]);
+    expect(await run('ZREVRANGEBYLEX none + - XX; ZREVRANGEBYLEX z + - XX')).toEqual([null, ['a']]);
+    expect(await last('ZRANGESTORE to z 0 0 XX')).toBe('ERR syntax error');
+  });
+
+  test('CONFIG INFO tells types and values', async () => {
+    const values = ['everysec', 'always', 'no'];
+    expect(await last('CONFIG INFO appendfsync port slave-read-only nosuch')).toEqual([
+      ['name', 'appendfsync', 'type', 'enum', 'flags', [], 'alias', '', 'values', expect.arrayContaining(values)],
+      ['name', 'port', 'type', 'numeric', 'flags', [], 'alias', '', 'range', ['0', '65535']],
+      ['name', 'slave-read-only', 'type', 'bool', 'flags', ['alias'], 'alias', 'replica-read-only'],
+    ]);
+  });
 });

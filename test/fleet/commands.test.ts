@@ -237,6 +237,7 @@ describe('backup and restore', () => {
 
 describe('rebalance', () => {
   test('evens out memory, shows the plan first, and leaves the settings as they were', async () => {
+    for (const node of [a, b]) await node.call('CONFIG', 'SET', 'value-compression', 'no');
     for (const tag of await tagsOn(a, 4)) await a.call('SET', tag, 'x'.repeat(1_000_000));
     const { plan, isOk } = JSON.parse(await succeeds('rebalance', [a.name, '--dry-run', '--json']));
     expect([isOk, plan[0]]).toMatchObject([true, { step: 'move', from: a.name, to: b.name, keys: 2, isAtomic: true }]);

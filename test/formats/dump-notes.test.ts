@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import type { Logger } from '../../src/base/logger.ts';
 import { notedVerdict, notedWrittenMs } from '../../src/server/persistence/dump-age.ts';
 import { reportIgnoredDump } from '../../src/server/persistence/ignored-dump.ts';
-import { reportIgnoredLogs } from '../../src/server/persistence/unloaded-files.ts';
+import { refuseNewerLogs } from '../../src/server/persistence/unloaded-files.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 
 function copyOf(folder: string) {
@@ -24,8 +24,7 @@ function copyOf(folder: string) {
     dumpPath,
     logPath,
     startWithAof: () => warningsOf(() => reportIgnoredDump(logger, dumpPath, root, [logPath])),
-    startWithoutAof: () =>
-      warningsOf(() => reportIgnoredLogs(logger, { root, dumpPath, appendFilename: 'appendonly.aof' })),
+    startWithoutAof: () => refuseNewerLogs({ root, dumpPath, appendFilename: 'appendonly.aof' }).then(() => '', String),
   };
 }
 
@@ -45,5 +44,5 @@ test('the note beside the files of Redis holds until they grow', async () => {
   expect(await startWithoutAof()).toBe('');
   expect(notedWrittenMs(root, 'redis/appendonly.aof.1.incr.aof 27\n')).toBe(1_699_913_600_000);
   appendFileSync(logPath, '*1\r\n$8\r\nFLUSHALL\r\n');
-  expect(await startWithoutAof()).toContain('are NOT loaded');
+  expect(await startWithoutAof()).toContain('would serve the older dump.rdb');
 });

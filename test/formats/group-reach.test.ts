@@ -1,5 +1,5 @@
 /** The files of a group's member open whole, and say how far they reach. */
-import { cpSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { ask, claimPorts, never, settled, startMember } from '../group/members.ts';
@@ -18,6 +18,7 @@ it.each<[title: string, config: Record<string, string>, logBytes: number, keyCou
   cpSync(new URL('group-reach', import.meta.url), dir, { recursive: true });
   writeFileSync(join(dir, `group-${port}.json`), readFileSync(join(dir, 'group-21001.json'), 'utf8').replaceAll('21001', String(port)));
   truncateSync(join(dir, 'appendonlydir/gen-1/shard-0/appendonly.aof.2.incr.aof'), logBytes);
+  if (config['appendonly'] === undefined) rmSync(join(dir, 'appendonlydir'), { recursive: true });
   const server = await startMember(port, [port], { ...never, ...config }, { dir });
   await settled([server]);
   expect(await ask(server, 'DBSIZE')).toBe(keyCount);

@@ -264,6 +264,17 @@ describe.each<Entry>([
     expect(await say(client, 'CLIENT ACT-AS default x')).toEqual([expect.stringMatching(/^-NOPERM Only a user with all rights/)]);
   });
 
+  test('tells a restricted user the size of a key without compression', async () => {
+    await everywhere('ACL', 'SETUSER', 'tenant', 'reset', 'on', '>pw', '~{a}*', '+@all');
+    client = await plainClient(entry, 'tenant', 'pw');
+    await client.call('SET', '{a}text', 'ab'.repeat(500));
+    const [plain] = await say(client, 'MEMORY USAGE {a}text');
+    await say(third.own, 'DEBUG SET-ALL-COLD 1', 'PERSIST {a}text', 'DEBUG SET-ALL-COLD 0');
+    expect(await third.own.call('MEMORY', 'USAGE', '{a}text')).toBeLessThan(100);
+    const replies = await say(client, 'MEMORY USAGE {a}text', 'MULTI', 'MEMORY USAGE {a}text', 'EXEC');
+    expect(replies).toEqual([plain, '+OK', '+QUEUED', `*1 ${plain}`]);
+  });
+
   test('closes a client whose write may have been executed, and sends nothing twice', async () => {
     await third.own.call('CLIENT', 'PAUSE', 30_000, 'WRITE');
     client.write(`GET ${local}\r\nINCR a\r\nNOPE\r\nINCR ${local}\r\n`);

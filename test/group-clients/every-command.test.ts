@@ -27,7 +27,7 @@ const ids = [...rows.keys()].filter((id) => placeOf[id] !== Place.container && !
 const nameOf = (id: number) =>
   fullNames[id] === 'ft.config' ? `ft.config ${rows[id]!.name}` : fullNames[id]!.replace('|', ' ');
 const covers = (entry: string, id: number) => `${nameOf(id)} `.startsWith(`${entry} `);
-const ownIds = ids.filter((id) => isForPrimary[id] === 0 && fullNames[id] !== '_ft.peer');
+const ownIds = ids.filter((id) => isForPrimary[id] === 0 && !fullNames[id]!.endsWith('.peer'));
 
 afterAll(killMembers);
 
@@ -59,6 +59,20 @@ test('all others are forwarded, and answered as at the primary', async () => {
       differences.push([words.join(' '), 'is too short']);
   }
   expect(differences).toEqual([]);
+  // What is about the process needs no data.
+  for (const line of [
+    'MODULE LIST',
+    'MODULE UNLOAD x',
+    'HOTKEYS GET',
+    'MEMORY PURGE',
+    'MEMORY STATS',
+    'LOLWUT',
+    'ASKING',
+  ]) {
+    const answers = await Promise.all(servers.map((server) => answerOf(server, line.split(' '))));
+    const compared = answers.map((answer) => (/STATS|LOLWUT/.test(line) ? answer[0] : answer));
+    expect([line, ...compared]).toEqual([line, compared[0], compared[0], compared[0]]);
+  }
 });
 
 /** Returns the shortest call that the row's syntax allows. Whatever it waits for, it does so for a millisecond. */

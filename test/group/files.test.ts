@@ -12,15 +12,19 @@ import { ask, killMembers, nameOf, restart, settled, startMembers } from './memb
 
 afterEach(killMembers);
 
-test('edited files are a warning until apply or a restart puts them in force', async () => {
+test('edited files are a warning until apply or the restart of a majority puts them in force', async () => {
   const include = join(makeTempDir(), 'shared.conf');
   writeFileSync(include, 'maxmemory 1gb\narchive-retention 7d\n');
-  const [primary, replica] = await startMembers({ include, shards: '1' }, { witness: 'yes' });
+  const [primary, replica, witness] = await startMembers({ include, shards: '1' }, { witness: 'yes' });
   const setting = async (name: string) => (await ask(primary, 'CONFIG', 'GET', name) as string[])[1];
 
   writeFileSync(include, 'maxmemory 2gb\narchive-retention 90d\nuser gone on\n');
   await replica.kill();
   const restarted = await restart(replica);
+  await until('the change waits', () => restarted.log.includes('is held back'));
+  expect([await setting('archive-retention'), await setting('maxmemory')]).toEqual(['7d', '1073741824']);
+  await witness.kill();
+  await restart(witness);
   await until('the group has the new retention', async () => await setting('archive-retention') === '90d');
   expect(await setting('maxmemory')).toBe('2147483648');
 

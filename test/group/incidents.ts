@@ -121,6 +121,7 @@ export const incidents: Readonly<Record<string, Incident>> = {
     code: 'evicting',
     async plant({ primary, replica, ends }) {
       let count = 0;
+      await configure(primary, ends, 'value-compression', 'no');
       await configure(primary, ends, 'maxmemory-policy', 'allkeys-lru');
       await configure(primary, ends, 'maxmemory', 200_000 + Number(/used_memory:(\d+)/.exec(String(await ask(primary, 'INFO', 'memory')))![1]));
       await repeat(replica, ends, 50, paced(400, () => ['SET', `page:${count++}`, 'x'.repeat(2000), 'EX', 600]));

@@ -143,10 +143,13 @@ test('a member that has not heard of its group changes only the directives that 
   await lone.kill();
 });
 
-test('a forgotten password is replaced by the restart of one member with a new one', async () => {
+test('a forgotten password is replaced by the restart of a majority with a new one', async () => {
   writeFileSync(include, 'requirepass fresh');
   await witness.kill();
   witness = await restart(witness);
+  await until('the change waits', () => witness.log.includes('is held back'));
+  await replica.kill();
+  replica = await restart(replica);
   await until('the new password works', async () => (await sayAt(primary, 'AUTH fresh'))[0] === '+OK');
   expect(await sayAt(primary, 'AUTH new')).toEqual([expect.stringMatching(/^-WRONGPASS/)]);
 });
@@ -158,6 +161,13 @@ test('apply and health name a requirepass that a line overrides', async () => {
   expect(text).not.toContain('is in force');
   const [, info] = await (await open(primary)).pipeline([['AUTH', 'fresh'], ['INFO']]);
   expect(healthOf({ info: String(info) }).problems.map(({ code }) => code)).toContain('password-overridden');
+});
+
+test('in a script, apply does not let everybody in without --yes', async () => {
+  writeFileSync(include, '');
+  const { code, text } = await tessera('group', 'apply', nameOf(primary), '-a', 'fresh');
+  expect([code, text]).toEqual([1, expect.stringContaining('add --yes to let everybody in')]);
+  expect(await sayAt(primary, 'GET k')).toEqual([expect.stringMatching(/^-NOAUTH/)]);
 });
 
 test.runIf(process.platform === 'linux')('at a terminal, apply lets everybody in only after a yes', async () => {

@@ -17,7 +17,7 @@ test.each([
   rmSync(join(primary.dir, name), { recursive: true, maxRetries: 5 });
   await until('it follows another member', async () => (await viewOf(primary)).state === 'following');
   expect((await viewOf(primary)).primary?.name).not.toBe(nameOf(primary));
-  expect(await ask(replica, 'INCR', 'kept')).toBe(2);
+  expect([await ask(replica, 'INCR', 'kept'), await ask(primary, 'INCR', 'kept')]).toEqual([2, 3]);
   expect(reasonToStay({ info: String(await ask(primary, 'INFO')) })).toBe('');
   process.kill(primary.pid, 'SIGTERM');
   expect(await primary.exited).toBe(exitCode);

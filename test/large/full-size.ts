@@ -4,6 +4,7 @@
  * left, or fills its own.
  */
 import { strictEqual } from 'node:assert/strict';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { runLine } from '../support/command-line.ts';
 import { claimPort } from '../support/free-port.ts';
@@ -87,6 +88,7 @@ export class FullSize {
   async #snapshot(): Promise<void> {
     const node = await this.#filled({});
     await timed('SAVE', this.#bytes, () => ask(node.client, 'SAVE'));
+    rmSync(`${node.server.dir}/appendonlydir`, { recursive: true, force: true });
     await this.#restart('start from the snapshot', node, {});
   }
 

@@ -146,7 +146,7 @@ describe.each(hasRedis() ? ['redis', ...longOnly('tessera')] : ['tessera'])('fro
     expect(await runProgram(['compare', urlOf(source), urlOf(target)])).toMatchObject({ code: 1, output: expect.stringContaining('"long"') });
   });
 
-  test.runIf(isLong)('a key whose life is extended outlives a slow import, and FLUSHDB is followed', async () => {
+  test.runIf(isLong)('a key whose life is extended outlives a slow import', async () => {
     await run(from, ['HSET sliding a 1', 'PEXPIRE sliding 2500']);
     const following = new Following([urlOf(source), urlOf(target), '--rate', '100']);
     await until('the snapshot has been taken', async () => {
@@ -157,10 +157,18 @@ describe.each(hasRedis() ? ['redis', ...longOnly('tessera')] : ['tessera'])('fro
     await following.says(/keys, .* left[^]*clients can switch/);
     await expectEqual(urlOf(source), urlOf(target));
     expect(await to.pipeline([['SELECT', 0], ['HLEN', 'sliding']])).toEqual(['OK', 2]);
-    await run(from, ['FLUSHDB', 'SET only v']);
-    await following.says(/everything again/);
     await following.end();
-    await expectEqual(urlOf(source), urlOf(target));
+  });
+
+  test.each([[[]], [['--merge']]])("a flush of the source spares the writes of clients that have switched, with %j", async (options) => {
+    const following = new Following([urlOf(source), urlOf(target), '--db', '0:1', ...options]);
+    await following.says(/clients can switch/);
+    await run(to, ['SET order new']);
+    const count = await to.call('DBSIZE');
+    await run(from, ['FLUSHDB', 'SET order old']);
+    await following.says(/has executed FLUSHDB. Clients may have switched, so the target is left as it is/);
+    expect((await following.interrupt()).code).toBe(1);
+    expect([await to.call('GET', 'order'), await to.call('DBSIZE')]).toEqual(['new', count]);
   });
 
   test.runIf(isLong && kind === 'tessera').each([[[]], [['--scan']]])('values of all families and indexes arrive, with %j', async (options) => {
@@ -184,6 +192,7 @@ describe.runIf(isLong)('what must not pass as a success', () => {
   beforeEach(async () => {
     source = await startTessera({ shards: 1, config: { ...config, save: '' } });
     await run(await connect(source), times(300, (i) => ['SET', `key:${i}`, 'x'.repeat(1000)]));
+    await to.call('CONFIG', 'SET', 'value-compression', 'no');
     await run(to, ['SELECT 0', 'FLUSHALL', ['CONFIG', 'SET', 'database-maxmemory', '2 100kb allkeys-lru']]);
     return () => source.stop();
   });

@@ -20,6 +20,17 @@ beforeAll(async () => {
   to = await connect(target);
 });
 
+function load(name: string, result: number): string[] {
+  return ['FUNCTION', 'LOAD', `#!lua name=${name}\nredis.register_function("${name}", function() return ${result} end)`];
+}
+
+/** Returns the exit code of `compare`, and its differences. */
+async function compared(...words: string[]): Promise<unknown[]> {
+  const { code, output } = await runProgram(['compare', urlOf(source), urlOf(target), '--json', ...words]);
+  const { differences } = JSON.parse(output) as { differences: { kind: string; key: string }[] };
+  return [code, ...differences.map(({ kind, key }) => `${kind} ${key.slice(1, -1)}`).toSorted()];
+}
+
 function useSource(start: () => Promise<Server>): void {
   beforeAll(async () => {
     source = await start();
@@ -165,8 +176,21 @@ describe('with the types of modules', () => {
     expect(differences.map(({ key }) => key.slice(1, -1)).toSorted()).toEqual([...Object.keys(planted), 'sums', 'members'].toSorted());
   });
 
+  test('compare sees libraries of functions, and indexes', async () => {
+    const both = [load('same', 1), ...['same', 'alias', 'synonym'].map((name) => `FT.CREATE ${name} SCHEMA t TEXT`)];
+    const reset = ['SELECT 0', 'FLUSHALL', 'FUNCTION FLUSH'];
+    await run(from, [...reset, ...both, load('lost', 1), load('code', 1), 'FT.CREATE lost SCHEMA t TEXT']);
+    await run(from, ['FT.CREATE field SCHEMA t TAG', 'FT.ALIASADD other alias', 'FT.SYNUPDATE synonym g car auto']);
+    await run(to, [...reset, ...both, load('added', 1), load('code', 2), 'FT.CREATE field SCHEMA t TEXT']);
+    const indexes = ['index alias', 'index field', 'index lost', 'index synonym'];
+    expect(await compared()).toEqual([1, ...indexes, 'library added', 'library code', 'library lost']);
+    expect(await compared('--db', '0:1')).toEqual([1, 'library code', 'library lost']);
+    for (const client of [from, to]) await run(client, reset);
+  });
+
   test('a target that evicts makes it fail', async () => {
     await run(from, times(300, (i) => ['SET', `key:${i}`, 'x'.repeat(1000)]));
+    await to.call('CONFIG', 'SET', 'value-compression', 'no');
     await run(to, [['CONFIG', 'SET', 'database-maxmemory', '2 100kb allkeys-lru']]);
     expect(await runProgram(['import', urlOf(source, '/0'), urlOf(target, '/2')]))
       .toMatchObject({ code: 1, errors: expect.stringContaining('has evicted') });

@@ -234,6 +234,15 @@ onBothPaths((wire) => {
       expect(await echoed({ path: unixsocket }, 'x')).toBe('x');
     });
 
+    test("a running server's socket stays, and refuses the start", async () => {
+      const unixsocket = join(makeTempDir('listen'), 'socket');
+      await makeListening().listeners.open(listenValues({ unixsocket }));
+      await expect(makeListening().listeners.open(listenValues({ unixsocket }))).rejects.toMatchObject({
+        lines: [`Failed opening Unix socket: bind: Address already in use: ${unixsocket}`],
+      });
+      expect(await echoed({ path: unixsocket }, 'x')).toBe('x');
+    });
+
     test('another file in its place stays and refuses the start', async () => {
       const unixsocket = join(makeTempDir('listen'), 'socket');
       writeFileSync(unixsocket, 'precious');

@@ -108,11 +108,11 @@ test.runIf(isLong)('a server starts with what the chart writes, on IPv4 and IPv6
   await server.stop();
 });
 
-test.runIf(isLong)('words without a program are for the server, which answers other hosts then', async () => {
+test.runIf(isLong)('words without a program are for the server, which stays in protected mode', async () => {
   const [port, data] = [await claimPort(), makeData()];
   const server = await start({ words: [join(commands, 'container-entrypoint'), '--port', String(port), '--bind', '127.0.0.1', '--dir', data], port, data });
   const client = await RespClient.connect({ host: '127.0.0.1', port });
-  expect(await client.call('CONFIG', 'GET', 'protected-mode')).toEqual(['protected-mode', 'no']);
+  expect(await client.call('CONFIG', 'GET', 'protected-mode')).toEqual(['protected-mode', 'yes']);
   // Test containers wait for this.
   expect(server.log.match(/..Ready to accept connections[^"]*/g)).toEqual(['* Ready to accept connections tcp']);
   client.close();

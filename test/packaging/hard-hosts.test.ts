@@ -30,7 +30,7 @@ function within(kilobytes: number): string[] {
 }
 
 describe.runIf(isLinux)('under ulimit -v', () => {
-  const threads = ['shards 2', 'io-threads 2', 'appendonly yes'];
+  const threads = ['shards 2', 'io-threads 2', 'appendonly yes', 'value-compression no'];
 
   test.runIf(isLong)('a server says how much it needs, and with just that much it refuses data that has no room, saves and stops', async () => {
     const refused = await launch(within(3_000_000), threads);
@@ -53,12 +53,12 @@ describe.runIf(isLinux)('under ulimit -v', () => {
 
   test.runIf(isLong)('a replica without memory for a write is out of sync until the data fits', async () => {
     const ports = await claimPorts(2);
-    const lines = ['shards 2', 'io-threads 1', `group "${listOf(ports)}"`, 'group-timeout 3600000'];
+    const lines = ['shards 2', 'io-threads 1', `group "${listOf(ports)}"`, 'group-timeout 3600000', 'value-compression no'];
     const refused = await launch(within(3_000_000), lines);
     await refused.exited;
     const limit = within(Number(/at least (\d+)/.exec(refused.log)![1]));
     const limited = await launch(limit, lines, undefined, ports[1]);
-    const starts = [startMember(ports[0]!, ports), limited.ready()];
+    const starts = [startMember(ports[0]!, ports, { 'value-compression': 'no' }), limited.ready()];
     const [primary, replica] = await settled(await Promise.all(starts)) as [Server, Server];
     const client = await connect(primary);
     const value = 'v'.repeat(1_000_000);
@@ -106,11 +106,23 @@ describe.runIf(isLinux && spawnSync('cc', ['--version']).status === 0)('where di
   });
 });
 
+test.runIf(canForbidCalls)("resident rings are counted without mincore, for which systemd's @system-service kills", async () => {
+  const script = new URL('../support/without-system-calls.ts', import.meta.url).pathname;
+  const filter = [process.execPath, script, '--kill', process.arch === 'arm64' ? '232' : '27'];
+  const server = await (await launch(filter, ['shards 1'])).ready();
+  const client = await connect(server);
+  // A script of this size runs on a worker, so it passes through a ring.
+  expect(await client.call('EVAL', `return 1 -- ${'x'.repeat(100_000)}`, 0)).toBe(1);
+  await until('they are counted', async () => /^mem_process_rings:[1-9]/m.test(String(await client.call('INFO', 'memory'))));
+  await server.kill();
+});
+
 describe.runIf(canForbidCalls)("under a filter that ends the process for cachestat, as systemd's @system-service does", () => {
   const filter = [process.execPath, new URL('../support/without-system-calls.ts', import.meta.url).pathname, '--kill', '451'];
 
   test.runIf(isLong)('cold values are read', async () => {
-    const server = await (await launch(filter, ['shards 1', 'maxmemory 4mb', 'maxmemory-cold 100mb', 'cold-directory cold'])).ready();
+    const lines = ['shards 1', 'maxmemory 4mb', 'maxmemory-cold 100mb', 'cold-directory cold', 'value-compression no'];
+    const server = await (await launch(filter, lines)).ready();
     const client = await connect(server);
     const keys = Array.from({ length: 1000 }, (_, index) => `key:${index}`);
     for (const key of keys) await client.call('SET', key, key.padEnd(10_000));

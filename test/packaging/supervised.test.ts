@@ -2,13 +2,14 @@
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { isAlive } from '../../src/base/is-alive.ts';
 import { claimPort } from '../support/free-port.ts';
 import { isLong, longOnly } from '../support/long-run.ts';
 import { listenForNotices } from '../support/notify-socket.ts';
+import { RespClient } from '../support/resp-client.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
 
@@ -16,21 +17,22 @@ const root = new URL('../..', import.meta.url).pathname;
 
 interface Started {
   readonly child: ChildProcess;
+  readonly port: number;
   readonly pidPath: string;
   readonly log: () => string;
 }
 
 /** Starts a server with a pid file, in a process group of its own. */
 async function start(command: readonly string[], options: readonly string[], environment: Record<string, string> = {}): Promise<Started> {
-  const dir = makeTempDir('supervised');
-  const [program, ...words] = [...command, '--port', String(await claimPort()), '--bind', '127.0.0.1', '--shards', '1', '--dir', dir, '--pidfile', 'pid', ...options];
+  const [dir, port] = [makeTempDir('supervised'), await claimPort()];
+  const [program, ...words] = [...command, '--port', String(port), '--bind', '127.0.0.1', '--shards', '1', '--dir', dir, '--pidfile', 'pid', ...options];
   const child = spawn(program!, words, { cwd: root, detached: true, stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, ...environment } });
   onTestFinished(() => {
     if (child.exitCode === null && child.signalCode === null) process.kill(-child.pid!, 'SIGKILL');
   });
   let log = '';
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk: Buffer) => (log += chunk.toString()));
-  return { child, pidPath: join(dir, 'pid'), log: () => log };
+  return { child, port, pidPath: join(dir, 'pid'), log: () => log };
 }
 
 async function untilReady({ log }: Started): Promise<void> {
@@ -51,6 +53,24 @@ describe.runIf(process.platform === 'linux')('systemd', () => {
     await until('STOPPING', () => notices().includes('STOPPING=1'));
     expect(notices()).toEqual(['STATUS=Tessera is loading...', 'STATUS=Ready to accept connections', 'READY=1', 'STOPPING=1']);
     expect(server.log()).not.toContain('Warning');
+  });
+
+  it('hears of no stop that is refused, and of the next one', async () => {
+    const socket = join(makeTempDir('notify'), 'socket');
+    const notices = await listenForNotices(socket);
+    const server = await start(tessera, ['--supervised', 'systemd', '--save', '3600 1'], { NOTIFY_SOCKET: socket });
+    await untilReady(server);
+    const client = await RespClient.connect({ host: '127.0.0.1', port: server.port });
+    await client.call('SET', 'unsaved', 1);
+    client.close();
+    const dump = join(server.pidPath, '../dump.rdb');
+    mkdirSync(join(dump, 'in-the-way'), { recursive: true });
+    server.child.kill('SIGTERM');
+    await until('the stop is given up', () => notices().some((notice) => notice.includes("can't exit")));
+    expect(notices()).not.toContain('STOPPING=1');
+    rmSync(dump, { recursive: true });
+    server.child.kill('SIGTERM');
+    await until('STOPPING', () => notices().includes('STOPPING=1'));
   });
 
   it('arms the watchdog itself, so that our unit ends no server which cannot send keep-alives', async () => {

@@ -32,7 +32,7 @@ const producers: Kind = {
 };
 
 describe.each([
-  { program: 'redis-server 8.6', command: commandOf(REFERENCE_VERSION), kinds: { fields, vectors, producers } },
+  { program: 'redis-server 8.8', command: commandOf(REFERENCE_VERSION), kinds: { fields, vectors, producers } },
   { program: 'valkey-server 9.1', command: commandOf('9.1.2'), kinds: { fields } },
 ])('$program', ({ command, kinds }) => {
   const servers: Server[] = [];

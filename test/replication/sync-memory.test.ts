@@ -18,12 +18,12 @@ describe.runIf(canInjectFaults)('a full sync', () => {
   let replica: Server;
 
   beforeAll(async () => {
-    const config = { appendonly: 'yes', 'repl-ping-replica-period': '1' };
+    const config = { appendonly: 'yes', 'repl-ping-replica-period': '1', 'value-compression': 'no' };
     [primary, replica] = await Promise.all([
       startTessera({ shards: 2, config }),
       startTessera({ shards: 2, config, environment: faultEnvironment() }),
     ]);
-    await ask(primary, 'DEBUG', 'POPULATE', 600, 'key', 16_000);
+    await ask(primary, 'DEBUG', 'POPULATE', 1000, 'key', 16_000);
   });
 
   /** Resolves with what the replica has logged. */
@@ -44,10 +44,10 @@ describe.runIf(canInjectFaults)('a full sync', () => {
     ['on-empty-db', 4096, true],
     ['disabled', 4096, true],
     ['auto', 4096, false],
-    ['auto', 100, true],
-    ['swapdb', 100, false],
-  ])('with repl-diskless-load %s and a limit of %i MB frees the old data first: %s', async (mode, limitMb, frees) => {
-    limitMemory(replica, limitMb * mib);
+    ['auto', 72, true],
+    ['swapdb', 72, false],
+  ])('with repl-diskless-load %s and %i MB of room frees the old data first: %s', async (mode, roomMb, frees) => {
+    limitMemory(replica, replica.residentBytes() + roomMb * mib);
     await ask(replica, 'CONFIG', 'SET', 'repl-diskless-load', mode);
     expect((await sync()).includes('Flushing old data')).toBe(frees);
   });

@@ -29,7 +29,7 @@ export class Page {
   readonly #child: ChildProcess;
   readonly #socket: WebSocket;
   readonly #waiting = new Map<number, (result: any) => void>();
-  #sessionId: string | undefined;
+  readonly #tabs: { targetId: string; sessionId: string }[] = [];
   #lastId = 0;
 
   private constructor(child: ChildProcess, socket: WebSocket) {
@@ -52,12 +52,24 @@ export class Page {
     const socket = new WebSocket(address);
     await new Promise((resolve) => { socket.addEventListener('open', resolve, { once: true }); });
     const page = new Page(child, socket);
-    const { targetId } = await page.#call('Target.createTarget', { url: 'about:blank' });
-    page.#sessionId = (await page.#call('Target.attachToTarget', { targetId, flatten: true })).sessionId;
-    for (const domain of ['Runtime', 'Log', 'Page']) await page.#call(`${domain}.enable`);
-    await page.#call('Emulation.setDeviceMetricsOverride', { width, height, deviceScaleFactor: 1, mobile: width < 600 });
-    await page.#call('Page.navigate', { url });
+    await page.openTab(url, width, height);
     return page;
+  }
+
+  /** Opens another tab, to which all calls then go. The earlier ones stay open. */
+  async openTab(url: string, width: number, height: number): Promise<void> {
+    const { targetId } = await this.#call('Target.createTarget', { url: 'about:blank' }, false);
+    const { sessionId } = await this.#call('Target.attachToTarget', { targetId, flatten: true }, false);
+    this.#tabs.push({ targetId, sessionId });
+    for (const domain of ['Runtime', 'Log', 'Page']) await this.#call(`${domain}.enable`);
+    await this.#call('Emulation.setDeviceMetricsOverride', { width, height, deviceScaleFactor: 1, mobile: width < 600 });
+    await this.#call('Page.navigate', { url });
+  }
+
+  /** Closes the newest tab, and returns to the one before. */
+  async closeTab(): Promise<void> {
+    await this.#call('Target.closeTarget', { targetId: this.#tabs.pop()!.targetId }, false);
+    await this.#call('Page.bringToFront');
   }
 
   /** Evaluates an expression in the page, and resolves with its value. */
@@ -84,10 +96,11 @@ export class Page {
     await ended;
   }
 
-  async #call(method: string, params: object = {}): Promise<any> {
+  async #call(method: string, params: object = {}, isForTab = true): Promise<any> {
     const id = ++this.#lastId;
     const answer = new Promise<any>((resolve) => { this.#waiting.set(id, resolve); });
-    this.#socket.send(JSON.stringify({ id, method, params, sessionId: this.#sessionId }));
+    const sessionId = isForTab ? this.#tabs.at(-1)!.sessionId : undefined;
+    this.#socket.send(JSON.stringify({ id, method, params, sessionId }));
     return await within(method, answer, 30_000);
   }
 

@@ -5,7 +5,7 @@ import { spawnSync } from 'node:child_process';
 export const withoutServers = process.env['TEST_SERVERS'] === 'none';
 
 /** The version whose replies Tessera is compared with. */
-export const REFERENCE_VERSION = '8.6.3';
+export const REFERENCE_VERSION = '8.8.0';
 
 /** The names under which hosts have servers, some of them beside others of another version. */
 const commands = ['redis-server', 'redis8-server', 'redis88-server', 'valkey-server', 'valkey9-server'];

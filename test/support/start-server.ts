@@ -18,7 +18,7 @@ import { drawThreads } from './thread-mix.ts';
 import { patienceMs } from './until.ts';
 
 export interface StartOptions {
-  /** Directives beyond the suite's defaults; several values for one directive in an array. */
+  /** Directives beyond the suite's defaults; several values in an array, and none for the server's own default. */
   readonly config?: Readonly<Record<string, string | readonly string[]>>;
   /** Shard count of Tessera; redis-server has none. */
   readonly shards?: number;
@@ -87,6 +87,12 @@ export async function startProgram(command: string, options: StartOptions = {}):
   return await launch({ program: command, words: [], environment: {} }, prepared, options);
 }
 
+/** Turns compression off if `config` limits memory. Tests reach a limit with filler text, which shrinks to nothing. */
+export function plainAtLimit(config: object): Record<string, string> {
+  const hasLimit = Object.keys(config).some((name) => /^(database-)?maxmemory(-process)?$/.test(name));
+  return hasLimit && process.env['TESSERA_COMPRESS_ALL'] === undefined ? { 'value-compression': 'no' } : {};
+}
+
 /** Tessera from this source tree, ready. Unless the test says otherwise, thread-mix.ts decides on its doors and shards. */
 export async function startTessera(options: StartOptions = {}): Promise<Server> {
   const shards = options.shards === undefined ? {} : { shards: String(options.shards) };
@@ -95,7 +101,11 @@ export async function startTessera(options: StartOptions = {}): Promise<Server> 
   const isAlwaysActive = Number(options.config?.['io-threads'] ?? threads['io-threads']) > 1 ? 'yes' : 'no';
   // On a busy machine the default timeout would cut searches short.
   const defaults = { save: '', 'enable-debug-command': 'yes', 'search-timeout': '0', 'io-threads-always-active': isAlwaysActive, ...threads };
-  const prepared = await prepare({ ...options, config: { ...options.config, ...everyTessera.config } }, defaults);
+  // Like all other servers of tests, members write no files unless they are told to.
+  const isMember = options.config?.['group'] !== undefined || options.config?.['sync-replication'] === 'yes';
+  const plain = plainAtLimit(options.config ?? {});
+  const config = { ...(isMember && { appendonly: 'no' }), ...plain, ...options.config, ...everyTessera.config };
+  const prepared = await prepare({ ...options, config }, defaults);
   const server = await launch(tesseraCommand(options.asOperatorsDo), prepared, options);
   everyTessera.onStarted?.(server);
   return server;
@@ -196,5 +206,5 @@ function tlsDirectives(tlsPort: number): Record<string, string> {
 }
 
 function directive([name, value]: [string, string | readonly string[]]): string[] {
-  return typeof value === 'string' ? [`--${name}`, value] : [`--${name}`, ...value];
+  return typeof value === 'string' ? [`--${name}`, value] : value.length === 0 ? [] : [`--${name}`, ...value];
 }

@@ -32,7 +32,7 @@ function exchange(random: Random): Word[][] {
 }
 
 test('a snapshot, a replica and the AOF deoptimize few functions of a warm door', async () => {
-  // V8 then writes a file for each thread into the working directory. The door's is number 3, behind the workers'.
+  // V8 then writes a file for each thread into the working directory. The door's is number 2, behind the worker's.
   const preload = join(makeTempDir('trace'), 'trace.cjs');
   writeFileSync(preload, "require('node:v8').setFlagsFromString('--trace-deopt --redirect-code-traces');");
   const server = await startTessera({
@@ -57,7 +57,7 @@ test('a snapshot, a replica and the AOF deoptimize few functions of a warm door'
         for (let i = 0; i < 1000; i++) await client.pipeline(exchange(random));
       }),
     );
-  const trace = () => readFileSync(join(server.dir, `code-${server.pid}-3.asm`), 'latin1');
+  const trace = () => readFileSync(join(server.dir, `code-${server.pid}-2.asm`), 'latin1');
   const during = async (event: () => unknown) => {
     const from = trace().length;
     await Promise.all([play(), event()]);

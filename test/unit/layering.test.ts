@@ -197,9 +197,9 @@ describe('calls that wait for a disk', () => {
   ];
   /** The number of calls that a file makes before the node serves. `readTextFile` syncs the directory. */
   const atStart = {
-    'archive/owner-file': 1, 'group/applied-files': 1, 'group/chart-record': 1, 'group/founding-settings': 1,
+    'archive/owner-file': 1, 'group/applied-files': 1, 'group/founding-settings': 1,
     'group/state-file': 3, 'persistence/damaged-files': 6, 'persistence/dump-age': 1, 'replication/copy': 1,
-    'replication/kept-history': 3, 'replication/reach-file': 1,
+    'persistence/unloaded-files': 1, 'replication/kept-history': 3, 'replication/reach-file': 1,
   };
   /** A replica writes its checkpoint right behind its AOF, which the same thread writes. */
   const behindLogs = { 'replication/reach-file': 3 };

@@ -53,9 +53,9 @@ resources:
     # maxmemory follows from it. The request is the same unless you set one.
     memory: 2Gi
 
-# The share that maxmemory gets of what the process itself leaves of the memory limit. The rest is for clients' buffers and fragmentation,
-# and up to a quarter of it for the replication backlog, which the server sizes by itself.
-maxmemoryPercent: 75
+# The share that maxmemory gets of what the process itself leaves of the memory limit. The rest is for fragmentation,
+# clients' buffers and the replication backlog. If they need more, the server evicts or refuses writes sooner.
+maxmemoryPercent: 85
 
 persistence:
   # Without it the files last as long as their pod. A cluster needs it.
@@ -97,6 +97,7 @@ disruptionBudget:
   enabled: true
 
 networkPolicy:
+  # A cluster without TLS gets a policy in any case, which only keeps other pods off its bus.
   enabled: false
   # Who may reach the port for clients, and the HTTP port, as `from` of a NetworkPolicy. An empty list admits nobody.
   # The defaults admit this namespace only, so add that of Prometheus to `monitoring`.

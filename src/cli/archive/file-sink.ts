@@ -3,10 +3,12 @@ import { closeSync, openSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { renameFile, syncFile } from '../../base/durable-file.ts';
 import { Crc64 } from '../../persistence/rdb/crc64.ts';
 import { writeDefinitions } from '../../persistence/rdb/index-definitions.ts';
-import { blessedFact, Opcode, type RdbFile, type RdbKey } from '../../persistence/rdb/rdb-file.ts';
-import { rdbTypeOf, typeByte, valkeyVersionMin } from '../../persistence/rdb/rdb-types.ts';
+import { activeTimesFact, blessedFact, Opcode, type RdbFile, type RdbKey } from '../../persistence/rdb/rdb-file.ts';
+import { RdbReader } from '../../persistence/rdb/rdb-reader.ts';
+import { RdbType, rdbTypeOf, typeByte, valkeyVersionMin } from '../../persistence/rdb/rdb-types.ts';
 import { RdbWriter } from '../../persistence/rdb/rdb-writer.ts';
 import { settingsFact } from '../../persistence/rdb/saved-settings.ts';
+import { skipParts, valueShapes } from '../../persistence/rdb/value-shapes.ts';
 import { reasonOf } from '../reason.ts';
 import { CommandError } from '../usage.ts';
 import type { Sink } from './read-moment.ts';
@@ -15,6 +17,15 @@ const blockBytes = 2 ** 20;
 /** A payload is a type, a value, and so many bytes of version and checksum. */
 const footerBytes = 10;
 const blessedName = Buffer.from(blessedFact);
+const activeTimesName = Buffer.from(activeTimesFact);
+
+/** Returns where the value of a payload ends. The times of its consumers may follow a stream's. */
+function valueEndOf(payload: Buffer): number {
+  if (payload[0] !== RdbType.streamListpacks2) return payload.length - footerBytes;
+  const reader = new RdbReader(payload, 1, payload.length - 1 - footerBytes, true);
+  skipParts(reader, valueShapes.get(RdbType.streamListpacks2)!);
+  return reader.pos;
+}
 
 export class FileSink implements Sink {
   readonly isSealed = false;
@@ -60,6 +71,12 @@ export class FileSink implements Sink {
       out.blob(blessedName, 0, blessedName.length);
       out.count(0);
     }
+    const end = valueEndOf(payload);
+    if (end < payload.length - footerBytes) {
+      out.byte(Opcode.auxiliary);
+      out.blob(activeTimesName, 0, activeTimesName.length);
+      out.blob(payload, end, payload.length - footerBytes - end);
+    }
     if (expiresAt !== 0n) {
       out.byte(Opcode.expiryMs);
       out.int64(expiresAt);
@@ -68,9 +85,9 @@ export class FileSink implements Sink {
     const isValkey = payload.readUInt16LE(payload.length - footerBytes) >= valkeyVersionMin;
     out.byte(typeByte(rdbTypeOf(payload[0]!, isValkey), false));
     out.blob(key, 0, key.length);
-    if (payload.length < blockBytes) out.raw(payload, 1, payload.length - 1 - footerBytes);
+    if (payload.length < blockBytes) out.raw(payload, 1, end - 1);
     if (payload.length >= blockBytes || out.length >= blockBytes) this.#flush();
-    if (payload.length >= blockBytes) this.#write(payload.subarray(1, -footerBytes));
+    if (payload.length >= blockBytes) this.#write(payload.subarray(1, end));
   }
 
   async commit(): Promise<void> {

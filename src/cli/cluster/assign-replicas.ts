@@ -1,6 +1,6 @@
 /** Gives replicas the primaries that plan-replicas.ts has chosen. */
 import type { Fleet } from './fleet.ts';
-import { answers, isPrimary, memberOf } from './members.ts';
+import { answers, isPrimary, isReplica, memberOf } from './members.ts';
 import type { Member } from './members.ts';
 import { planReplicas } from './plan-replicas.ts';
 import type { PlacedReplica } from './plan-replicas.ts';
@@ -20,8 +20,17 @@ export function assignmentStep({ replica, primary }: Assignment): Step {
   return { step: 'replicate', node: replica.name, primary: primary.name, text: `make ${replica.name} a replica of ${primary.name}` };
 }
 
-/** Tells the replicas their primaries, and waits until they have their data. */
+/**
+ * Tells the replicas their primaries, and waits until they have their data. Those that leave a primary go one at a
+ * time, since each is a copy of neither until its full sync has ended.
+ */
 export async function assignReplicas(fleet: Fleet, assignments: readonly Assignment[]): Promise<void> {
+  const moved = assignments.filter(({ replica }) => isReplica(replica));
+  await assignTogether(fleet, assignments.filter((assignment) => !moved.includes(assignment)));
+  for (const assignment of moved) await assignTogether(fleet, [assignment]);
+}
+
+async function assignTogether(fleet: Fleet, assignments: readonly Assignment[]): Promise<void> {
   if (assignments.length === 0) return;
   for (const { replica, primary } of assignments) {
     await fleet.call(replica, 'CLUSTER', 'REPLICATE', primary.id);

@@ -45,8 +45,6 @@ export interface Contents {
   readonly functions: readonly Uint8Array[];
   readonly definitions: Readonly<RdbFile['definitions']>;
   readonly saved: SavedSettings | undefined;
-  /** What modules have left beside the keys that cannot be taken over. */
-  readonly leftOut: readonly string[];
 }
 
 export const format = 1;
@@ -93,7 +91,7 @@ export async function survey(directory: string, part: BackupPart, signal: AbortS
     };
     while (file.next(count, false) !== undefined) await nextTurn(undefined, { signal });
     const saved = parseSavedSettings(file.facts[settingsFact]);
-    return { keys, foreignKeys, saved, functions: file.functions, definitions: file.definitions, leftOut: [...file.leftOut.modules] };
+    return { keys, foreignKeys, saved, functions: file.functions, definitions: file.definitions };
   });
 }
 

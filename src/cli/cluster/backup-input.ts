@@ -1,9 +1,15 @@
-/** Opens an RDB file as people keep it: plain or gzipped, on a disk or in a pipe. A restore reads it twice, so all but a plain file are copied. */
+/**
+ * Opens an RDB file as people keep it: plain or compressed, on a disk or in a pipe. A restore reads it twice, so all
+ * but a plain file are copied.
+ */
 import { createHash } from 'node:crypto';
 import { createReadStream, existsSync, statSync } from 'node:fs';
 import { addAbortSignal, type Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
+import { PersistenceError } from '../../persistence/persistence-error.ts';
+import { decompressDump } from '../../persistence/rdb/compressed-dump.ts';
+import { valkeyEnvelope } from '../../persistence/rdb/rdb-types.ts';
 import { Spool } from '../move/spool.ts';
 import { reasonOf } from '../reason.ts';
 import { isStandardInput } from '../standard-streams.ts';
@@ -34,7 +40,8 @@ export async function openInput(path: string, signal: AbortSignal): Promise<Back
     const first = (await rest.next()).value as Buffer | undefined;
     if (first === undefined) throw new Error('it is empty');
     const isGzipped = first[0] === gzipMark;
-    const copy = isGzipped || isPiped || !statSync(path).isFile() ? new Spool() : undefined;
+    const isValkeys = first.toString('latin1', 0, valkeyEnvelope.length) === valkeyEnvelope;
+    const copy = isGzipped || isValkeys || isPiped || !statSync(path).isFile() ? new Spool() : undefined;
     const hash = createHash('sha256');
     const take = async (chunks: AsyncIterable<Buffer>): Promise<void> => {
       for await (const chunk of chunks) {
@@ -42,10 +49,12 @@ export async function openInput(path: string, signal: AbortSignal): Promise<Back
         copy?.append(chunk);
       }
     };
-    await (isGzipped ? pipeline(joined(first, rest), createGunzip(), take) : take(joined(first, rest)));
+    const all = joined(first, rest);
+    await (isGzipped ? pipeline(all, createGunzip(), take) : take(isValkeys ? decompressDump(all, path) : all));
     return { sha256: hash.digest('hex'), copy };
   } catch (error) {
     if (error instanceof CommandError) throw error;
+    if (error instanceof PersistenceError) throw new CommandError(error.message, { cause: error });
     const { code, message } = error as NodeJS.ErrnoException;
     const reason = code?.startsWith('Z_') === true ? `its gzip data is damaged (${message})` : reasonOf(error);
     throw new CommandError(`cannot read ${isPiped ? 'standard input' : path}: ${reason}`, { cause: error });

@@ -28,7 +28,12 @@ const busyStates = new Set([
 /** Redis tries a failed migration again without end; it is cancelled after this many tries. */
 const retriesMax = 10;
 
+/**
+ * A Valkey source does not send the writes that follow an EVAL within MULTI (seen in 9.1), and the migration succeeds
+ * without them. No release is known to be free of that, so its slots move key by key.
+ */
 export function movesAtomically(from: Member, to: Member): boolean {
+  if (from.info.has('valkey_version') && !from.info.has('tessera_version')) return false;
   return dialectOf(from) !== undefined && dialectOf(from) === dialectOf(to);
 }
 

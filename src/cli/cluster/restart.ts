@@ -23,7 +23,6 @@ import { refuseOpenSlots } from './move-by-key.ts';
 import { untilNoneMigrates } from './move-slots.ts';
 import type { Plan, Step } from './report.ts';
 import { type Journal, keepJournal, type KeptJournal, readJournal, restartedText, stopWithJournal } from './restart-journal.ts';
-import { noteUpgradeRoom } from './upgrade-room.ts';
 
 export interface RestartSetting {
   readonly addresses: readonly HostPort[];
@@ -52,7 +51,6 @@ export async function planRestart(fleet: Fleet, task: RestartTask, setting: Rest
     : members.filter((member) => isDue(member) || (wasPrimary(member) && !isPrimary(member))).toSorted((a, b) => Number(wasPrimary(a)) - Number(wasPrimary(b)));
   if (isResumed) fleet.report.note(`this continues an interrupted restart, with ${plural(members.filter(isDue).length, 'node')} left; --start-over restarts all`);
   for (const node of nodes.filter(isDue)) refuseDowntime(members, node, task);
-  noteUpgradeRoom(fleet.report, nodes.filter(isDue).map(({ name, figures }) => [name, figures]));
   return {
     steps: nodes.map((node) => stepOf(members, node, task, isDue(node))),
     async run() {

@@ -48,7 +48,6 @@ export async function planRestore(fleet: Fleet, { path, existingKeys, settings: 
   const total = contents.reduce((sum, { keys }) => sum + keys, 0);
   const definitions = contents.flatMap((part) => part.definitions);
   const indexes = indexesOf(definitions).filter((index) => !isDictionary(index)).map(shownName);
-  for (const what of contents.flatMap(({ leftOut }) => leftOut)) fleet.report.note(`the backup holds data of the module ${what}, which is left out`);
   return {
     steps: [
       ...indexes.map((name) => ({ step: 'index', name, text: `create the search index ${name}` })),

@@ -109,7 +109,7 @@ async function examineAt(client: Client, server: Server, seconds: number): Promi
   const lacking = Object.entries(rightsByPart).filter(([part]) => !(part in watches[0]!.last)).map(([, command]) => command);
   const lacksSurvey = surveyed !== undefined && surveyed.survey === undefined && isGrowing(surveyed);
   const gaps = refusal === undefined ? [
-    ...silent.map(({ address }) => unexamined(address, 'It has not answered in time, or runs an earlier release.')),
+    ...silent.map(({ address }) => unexamined(address, 'It has not answered in time.')),
     ...(lacking.length === 0 ? [] : [unexamined(server.name, `Your user also needs ${lacking.join(', ')}.`)]),
     ...(isInCluster(info) && !cluster ? [unexamined(server.name, 'It is BUSY, and does not show its cluster.')] : []),
     ...(lacksSurvey ? [unexamined(server.name, 'Its data grows, but MEMORY PREFIXES failed or is not allowed.')] : []),

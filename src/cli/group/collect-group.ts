@@ -1,6 +1,6 @@
 /** Collects what `tessera group status` shows: the group as its primary sees it, or else the member that was named, and each member's own figures. */
 import type { GroupMember, GroupState } from '../../health/group-state.ts';
-import { filesDiffer, needsRepair, type Problem, tlsFilesUnusable } from '../../health/problem.ts';
+import { needsRepair, type Problem } from '../../health/problem.ts';
 import { parseAddress } from '../arguments.ts';
 import { type Seed, seedName } from '../cluster/collect-cluster.ts';
 import { type Access, type Address, isErrorReply, memberAccess } from '../connect.ts';
@@ -10,8 +10,9 @@ import { figuresOf, type NodeFigures } from '../cluster/node-figures.ts';
 import { firstContact, firstContactReason, reasonOf, wrongPassword } from '../reason.ts';
 import type { Source } from '../server-arguments.ts';
 import { CommandError } from '../usage.ts';
-import { type Answer, askGroup, NoMemberError } from './ask-group.ts';
+import { type Answer, askGroup, NoMemberError, withDifferences } from './ask-group.ts';
 import { differencesFrom } from './differences.ts';
+import { fileWarnings } from './file-warnings.ts';
 
 export interface GroupStatus extends Pick<GroupState, 'name' | 'epoch' | 'primary'> {
   /** Whether there is a primary and nothing needs to be repaired. */
@@ -83,11 +84,16 @@ export function primaryOf(first: Contact): Primary {
   return { name: primary, address, access: primary === myself ? { ...access, identity: inGroup(members) } : access };
 }
 
-/** Members' own problems with the `ignored` codes are left out. */
-export async function collectGroup(seeds: readonly Seed[], ignored: readonly string[] = []): Promise<GroupStatus> {
+/** Members' own problems with the `ignored` codes are left out. With `readsFiles` the warnings of files are exact. */
+export async function collectGroup(
+  seeds: readonly Seed[], ignored: readonly string[] = [], { readsFiles = false } = {},
+): Promise<GroupStatus> {
   const first = await contact(seeds);
   const answers = new Map(await Promise.all(first.answer.group.members.map(async ({ address }) =>
     [address, address === first.answer.group.myself ? first.answer : await askGroup(...wayTo(address, first)).catch(reasonOf)] as const)));
+  for (const [address, answer] of readsFiles ? answers : []) {
+    if (typeof answer !== 'string') answers.set(address, await withDifferences(answer, ...wayTo(address, first)));
+  }
   return statusOf(first.answer, answers, ignored);
 }
 
@@ -116,10 +122,7 @@ export function statusOf(
   ];
   return {
     name, isWell: problems.length === 0, epoch, primary, seenBy: myself, problems, differences: differencesFrom(seen, answered),
-    warnings: slowness.concat(answered.flatMap(({ group, health }) => health.problems
-      .filter(({ code }) => code === filesDiffer || code === tlsFilesUnusable)
-      .map(({ code, summary }) => `${group.myself}: ${summary}${code === filesDiffer ? ' ("tessera group diff")' : ''}`)
-    )),
+    warnings: slowness.concat(fileWarnings(answered, members.length)),
     members: members.map((member) => {
       const answer = answers.get(member.address);
       return typeof answer === 'object' ? { ...member, figures: figuresOf(answer.info), runId: answer.info.get('run_id') ?? '' } : { ...member, figures: null, runId: null };

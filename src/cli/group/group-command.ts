@@ -18,7 +18,7 @@ const askAgainMs = 100;
 /** Resolves with whether all is well. */
 export async function runGroup(request: GroupRequest, terminal: Terminal): Promise<boolean> {
   if (request.action === 'status') {
-    const status = await collectGroup(seedsOf(request));
+    const status = await collectGroup(seedsOf(request), [], { readsFiles: true });
     for (const line of request.asJson ? [JSON.stringify(status, undefined, 2)] : drawGroup(status, terminal))
       terminal.say(line);
     return status.isWell;

@@ -8,7 +8,10 @@ import { CommandError } from '../usage.ts';
 import { type Contact, contact, seedsOf, wayTo } from './collect-group.ts';
 import type { FilesRequest } from './requests.ts';
 
-interface MemberReport extends FilesReport {
+type Compared = 'error' | 'differences';
+
+/** Without consequences if the member has not answered. */
+interface MemberReport extends Pick<FilesReport, Compared>, Partial<Omit<FilesReport, Compared>> {
   readonly member: string;
 }
 
@@ -72,10 +75,15 @@ async function apply(
 ): Promise<Difference[]> {
   if (typeof client === 'string') throw new CommandError(`${member}: ${client}`);
   const { error: readError, differences, ifApplied, ifPruned } = await askReport(member, client);
+  // Files that cannot be compared now might be readable a moment later, and would then be applied unchecked.
+  if (readError !== '' && !isConfirmed) throw new CommandError(`${member}: nothing was applied: ${readError}`);
   const { exposure, warnings = [] } = (readError === '' ? prunes ? ifPruned : ifApplied : undefined) ?? {};
   for (const warning of warnings) terminal.complain(`Warning: the files of ${member} ${warning}.`);
-  const isAtTerminal = process.stdin.isTTY && process.stderr.isTTY;
-  if (exposure !== undefined && isAtTerminal && !isConfirmed) await askForYes(`Let ${exposure} in?`, terminal);
+  if (exposure !== undefined && !isConfirmed) {
+    const isAtTerminal = process.stdin.isTTY && process.stderr.isTTY;
+    if (!isAtTerminal) throw new CommandError(`nothing was changed: add --yes to let ${exposure} in`);
+    await askForYes(`Let ${exposure} in?`, terminal);
+  }
   await client.call('GROUP', 'APPLY', ...prunes ? ['PRUNE'] : []).catch((error: unknown) => {
     throw new CommandError(`${member}: ${reasonOf(error)}`, { cause: error });
   });
@@ -85,7 +93,7 @@ async function apply(
 async function askReport(member: string, client: Client | string): Promise<MemberReport> {
   const report = typeof client === 'string' ? client : await client.text('GROUP', 'DIFF').then((text) => JSON.parse(text) as FilesReport, reasonOf);
   if (typeof report !== 'string') return { member, ...report };
-  return { member, error: /unknown subcommand/i.test(report) ? 'it runs a release that cannot compare them' : report, differences: [] };
+  return { member, error: report, differences: [] };
 }
 
 /** What the first member's files name and another's lack is to be added there, not pruned. */

@@ -73,7 +73,6 @@ async function planRestore(task: RestoreTask, primary: Primary, report: Report, 
   if (keyCount > 0 && existingKeys === 'refuse') {
     throw new CommandError(`the group has ${plural(keyCount, 'key')}: say with --keep or --replace what becomes of those that the backup has too`);
   }
-  for (const what of contents.flatMap(({ leftOut }) => leftOut)) report.note(`the backup holds data of the module ${what}, which is left out`);
   return {
     steps: parts.map(({ file }, at) => ({ step: 'load', file, keys: contents[at]!.keys, text: `load ${plural(contents[at]!.keys, 'key')} of ${file}` })),
     async run() {

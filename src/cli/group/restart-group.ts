@@ -8,7 +8,6 @@ import type { FilesReport } from '../../commands/call/group.ts';
 import { plural } from '../amounts.ts';
 import { addressText } from '../cluster/cluster-view.ts';
 import type { Seed } from '../cluster/collect-cluster.ts';
-import { noteUpgradeRoom } from '../cluster/upgrade-room.ts';
 import { isErrorReply, withClient } from '../connect.ts';
 import type { Plan, Report } from '../cluster/report.ts';
 import { journalPath, type KeptJournal, readJournal, restartedText, stopWithJournal } from '../cluster/restart-journal.ts';
@@ -55,7 +54,6 @@ export async function planRestart(restart: Restart): Promise<Plan> {
   const due = (left.length === 0 ? status.members : left)
     .toSorted((a, b) => Number(a.role === 'primary') - Number(b.role === 'primary'));
   for (const { address } of due) await checkFiles(report, address, seeds.get(address)!);
-  noteUpgradeRoom(report, due.map(({ address, figures }) => [address, figures]));
   if (due.length < status.members.length) report.note(`this continues an interrupted restart, with ${plural(due.length, 'member')} left; --start-over restarts all`);
   return {
     steps: due.map(({ address, role, figures }) => ({ step: 'restart', node: address, server: figures?.server, text: `restart the ${role} ${address} (${figures?.server})` })),
@@ -102,7 +100,10 @@ async function restartMember(
   return after;
 }
 
-/** Refuses a member that would not start again. One that cannot be asked for its files, as one of an earlier release, passes. */
+/**
+ * Refuses a member that would not start again. One that cannot be asked for its files, as one with its own settings,
+ * passes.
+ */
 async function checkFiles(report: Report, name: string, { address, access }: Seed): Promise<void> {
   const { error } = await withClient(address, access, async (client) => JSON.parse(await client.text('GROUP', 'DIFF')) as FilesReport)
     .catch(() => ({ error: '' }));

@@ -93,12 +93,12 @@ export const groupCommands: readonly Command[] = [
   command({
     name: 'group apply',
     summary: "puts one member's files in force now",
-    details: `The users and the group's directives in the files of SERVER win, also over CONFIG SET. It warns before it
-      lets everybody or nobody in, and at a terminal asks first.`,
+    details: `The users and the group's directives in the files of SERVER win, also over CONFIG SET. It lets everybody
+      or nobody in only with --yes, or after asking at a terminal.`,
     arguments: {
       ...reportArguments,
       prune: flag('remove the users and reset the directives that the files do not name'),
-      yes: flag('do not ask').with({ short: 'y' }),
+      yes: flag('go on if the files let everybody or nobody in').with({ short: 'y' }),
     },
     read: (values, environment) => ({
       action: 'apply',

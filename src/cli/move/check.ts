@@ -97,8 +97,9 @@ function memoryText(source: Side, samples: ReadonlyMap<number, Sample>): string 
   const unseen = isWhole && theirs > 0 ? sumOf(source, 'used_memory_dataset') - 1.5 * theirs - 2 ** 22 : 0;
   const more = unseen > 0 ? ` The source has at least ${formatAmount(unseen)} more than the sample explains, as a few large keys would: add that, or raise --sample.` : '';
   const saved = all.reduce((sum, { savedBytes }) => sum + savedBytes, 0);
-  const less = saved > expected / 20 ? ` With value-compression yes, about ${formatAmount(expected - saved)} once all values are idle.` : '';
-  return `About ${formatAmount(expected)} of data (used_memory), plus the process itself: see "Memory for the process" in docs/sizing.md.${less}${more}`;
+  const plain = saved > expected / 20 ? ` Without compression about ${formatAmount(expected)}.` : '';
+  const beside = 'plus the process itself: see "Memory for the process" in docs/sizing.md.';
+  return `About ${formatAmount(expected - saved)} of data (used_memory), ${beside}${plain}${more}`;
 }
 
 function sumOf({ nodes }: Side, field: string): number {

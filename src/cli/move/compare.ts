@@ -3,16 +3,19 @@ import { formatCount, formatKeys, plural } from '../amounts.ts';
 import { paintParts } from '../table.ts';
 import type { Terminal } from '../terminal.ts';
 import { CommandError } from '../usage.ts';
+import { compareDefinitions, type DefinitionFinding } from './compare-definitions.ts';
 import { DatabasePair, type Finding } from './database-pair.ts';
 import type { CompareRequest } from './requests.ts';
 import { durationText, keyText, Progress } from './progress.ts';
 import { Side } from './side.ts';
 import { digestingSink } from './value-difference.ts';
 
-interface Difference extends Finding {
+interface Difference {
+  readonly kind: (Finding | DefinitionFinding)['kind'];
+  readonly text: string;
   readonly db: number;
   readonly targetDb: number;
-  /** The key as redis-cli reads it, in quotes. */
+  /** The key, or the name of the library or index, as redis-cli reads it, in quotes. */
   readonly key: string;
 }
 
@@ -29,10 +32,14 @@ export async function compare(request: CompareRequest, terminal: Terminal): Prom
     if (source.overlaps(target) && [...databases].every(([db, targetDb]) => db === targetDb)) throw new CommandError('the source and the target are the same');
     const result = new Result(request, progress, [...databases.keys()].reduce((sum, db) => sum + (source.databases.get(db)?.keys ?? 0), 0));
     for (const dbs of databases) await new DatabasePair({ ...request, looksAgain: true }, [source, target], dbs, result).compare();
+    const { findings, notes } = await compareDefinitions(source, target, request.databases);
+    for (const { name, ...finding } of findings) result.add([0, 0], name, finding);
+    for (const note of notes) progress.note(note);
     await Promise.all([source.checkLayout(), target.checkLayout()]);
     const { keyCount, counts, differences, differenceCount } = result;
     const took = `${plural(keyCount, 'key')} compared in ${durationText(performance.now() - startMs)}`;
-    if (request.asJson) terminal.say(JSON.stringify({ isOk: true, isEqual: differenceCount === 0, keys: keyCount, differenceCount, counts, differences }));
+    const facts = { isEqual: differenceCount === 0, keys: keyCount, differenceCount, counts, differences, notes };
+    if (request.asJson) terminal.say(JSON.stringify({ isOk: true, ...facts }));
     else if (differenceCount === 0) progress.succeed(`Equal: ${took}.`);
     else terminal.say(paintParts([['red', '✗'], ` ${result.summary}; ${took}.`], terminal.paint));
     return differenceCount === 0;
@@ -45,7 +52,7 @@ export async function compare(request: CompareRequest, terminal: Terminal): Prom
 class Result {
   keyCount = 0;
   differenceCount = 0;
-  readonly counts = { missing: 0, extra: 0, type: 0, value: 0, expiry: 0 };
+  readonly counts = { missing: 0, extra: 0, type: 0, value: 0, expiry: 0, library: 0, index: 0 };
   readonly differences: Difference[] = [];
   readonly progress: Progress;
   readonly #request: CompareRequest;
@@ -68,10 +75,11 @@ class Result {
     this.progress.show(this.keyCount / this.#total, `${formatCount(this.keyCount)} of ${formatKeys(this.#total)}`);
   }
 
-  add([db, targetDb]: readonly [number, number], key: string, finding: Finding): void {
+  add([db, targetDb]: readonly [number, number], key: string, finding: Pick<Difference, 'kind' | 'text'>): void {
     this.counts[finding.kind]++;
     if (this.differenceCount++ >= this.#request.shownMax) return;
     this.differences.push({ db, targetDb, key: keyText(key, 2 ** 16), ...finding });
-    if (!this.#request.asJson) this.progress.say(`${finding.kind.padEnd(7)}  db ${db}  ${keyText(key)}: ${finding.text}`);
+    const place = finding.kind === 'library' ? '' : `db ${db}  `;
+    if (!this.#request.asJson) this.progress.say(`${finding.kind.padEnd(7)}  ${place}${keyText(key)}: ${finding.text}`);
   }
 }

@@ -189,6 +189,7 @@ export class CopyRun {
       await replica.feed.untilSnapshotHas(Infinity);
       replica.db = Math.max(0, Number(file.facts['repl-stream-db'] ?? 0));
       replica.feed.snapshot.clear();
+      definitions.checkModules(file.leftOut.modules);
       if (index === 0) await definitions.copyFromSnapshot(file);
     }
     await this.#writer.drain();

@@ -20,6 +20,8 @@ export interface DefinitionsParts {
   readonly databases: ReadonlyMap<number, number>;
   /** Whether a library that the target has under the same name is replaced. */
   readonly replaces: boolean;
+  /** Whether the import goes on without what the target cannot have. */
+  readonly skipsUnsupported: boolean;
   /** The dictionaries to copy without a snapshot, since no command lists them. */
   readonly dictionaries: readonly string[];
   readonly copied: Copied;
@@ -55,11 +57,16 @@ export class Definitions {
     if (mayHaveSome && named.length === 0) progress.note('no command lists the dictionaries of FT.DICTADD: name any with --dictionary');
   }
 
-  async copyFromSnapshot({ functions, definitions, leftOut }: RdbFile): Promise<void> {
+  async copyFromSnapshot({ functions, definitions }: RdbFile): Promise<void> {
     const sources = functions.map((code) => Buffer.from(code).toString('latin1'));
     await this.#setLibraries(new Map(sources.map((code) => [/^#!.*\sname=["']?(\w+)/.exec(code)?.[1] ?? code, code])));
     await this.#setIndexes(indexesOf(definitions));
-    for (const name of leftOut.modules) this.#parts.progress.note(`the data of the module ${name} is left out`);
+  }
+
+  /** Takes the modules whose data in a snapshot was not read. Throws CommandError. */
+  checkModules(names: Iterable<string>): void {
+    const { source } = this.#parts;
+    for (const name of names) this.#leaveOut(`${source.name} has data of the module ${name}, which Tessera cannot read`);
   }
 
   /** Executes a command that changes indexes. */
@@ -68,7 +75,7 @@ export class Definitions {
     if (!this.#takesIndexes()) return;
     // A node passes a client's command on to the rest of its cluster, but not one of a replication stream.
     for (const node of /^_|\._/.test(words[0]!) ? target.nodes : target.nodes.slice(0, 1)) {
-      await this.#noteRefusal(define(target, words, node));
+      await this.#noteRefusal(define(target, words, node).catch(ignoreRepetition));
     }
   }
 
@@ -110,13 +117,18 @@ export class Definitions {
     }
   }
 
-  /** An index that the target cannot have does not keep the keys from moving. */
   async #noteRefusal(work: Promise<boolean>): Promise<boolean | undefined> {
     return await work.catch((error: unknown) => {
       if (!(error instanceof RefusedDefinition)) throw error;
-      this.#parts.progress.note(error.message);
+      this.#leaveOut(error.message);
       return undefined;
     });
+  }
+
+  #leaveOut(reason: string): void {
+    const { skipsUnsupported, progress } = this.#parts;
+    if (!skipsUnsupported) throw new CommandError(`${reason}. With --skip-unsupported the rest is copied`);
+    progress.note(`${reason}, so that is left out`);
   }
 
   #takesIndexes(): boolean {
@@ -126,8 +138,15 @@ export class Definitions {
   }
 }
 
+/** Each node of a source cluster has an index command in its stream, so it may have had its effect already. */
+function ignoreRepetition(error: unknown): boolean {
+  const isDone = /no such index|unknown index|alias does not exist|duplicate field/i;
+  if (error instanceof RefusedDefinition && isDone.test(error.message)) return false;
+  throw error;
+}
+
 /** Resolves with undefined if the node does not tell. */
-async function librariesOf(side: Side, node: Node): Promise<Map<string, string> | undefined> {
+export async function librariesOf(side: Side, node: Node): Promise<Map<string, string> | undefined> {
   const listed = await side.tryCall(node, 0, 'FUNCTION', 'LIST', 'WITHCODE') as readonly Value[] | undefined;
   const libraries = listed?.map((library) => pairsIn(library)).map((facts) => [facts.get('library_name') as string, facts.get('library_code') as string] as const);
   if (libraries?.some(([, code]) => typeof code !== 'string') === true) throw new CommandError(`${side.name} has a library of functions that is larger than 4 MB`);

@@ -5,7 +5,10 @@ import type { CopyRun, RunParts } from './copy-run.ts';
 import { durationText } from './progress.ts';
 import { Upstream } from './upstream.ts';
 
-type Parts = Pick<RunParts, 'request' | 'source' | 'progress'>;
+interface Parts extends Pick<RunParts, 'request' | 'source' | 'progress'> {
+  /** Called when the user is told that clients can switch. */
+  readonly onInSync: () => void;
+}
 
 /** The least time between two rounds of changes. */
 export const roundMs = 100;
@@ -95,6 +98,7 @@ export class Following {
       if (!isNear && this.#told === 'quiet') this.#told = 'nothing';
       if (isNear) this.#say('near', `Caught up, and ${name} is still changing. To switch, stop the clients that write to it.`);
     } else if (this.#told !== 'quiet' && this.#quietMs >= this.#restMs && this.#upstream.isCurrentAt(this.#changedMs) && await this.#verify()) {
+      this.#parts.onInSync();
       this.#say('quiet', `In sync, and ${name} is not changing: clients can switch. End this with Ctrl-C first.`);
     }
   }

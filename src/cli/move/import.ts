@@ -17,6 +17,7 @@ import { Upstream } from './upstream.ts';
 const againMs = 1000;
 /** A source that restarts with a smaller share of the keys that were copied has lost its data. */
 const keptShareMin = 0.9;
+const mayHaveSwitched = 'Clients may have switched, so the target is left as it is: if none has, --flush begins anew';
 const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 export class Import {
@@ -30,6 +31,8 @@ export class Import {
   #isTouched = false;
   #isFollowing = false;
   #isToEnd = false;
+  /** Whether clients may have switched, so that the target may have writes which the source lacks. */
+  #wasInSync = false;
 
   constructor(request: ImportRequest, terminal: Terminal) {
     this.#request = request;
@@ -54,6 +57,7 @@ export class Import {
         const runIds = runIdsOf(source);
         [source, target] = await Promise.race([Promise.all([source.reopen(), target.reopen()]), this.#abort.promise]);
         if (runIdsOf(source) !== runIds) this.#refuseLoss(source, target);
+        if (this.#wasInSync) throw new CommandError(`${reason}. ${mayHaveSwitched}`);
         this.#progress.say(`Copying everything again, since ${reason}. Clients must not switch yet.`);
         if (this.#request.existingKeys === 'merge') this.#progress.note('with --merge, keys that the source has lost meanwhile stay in the target');
       }
@@ -77,6 +81,7 @@ export class Import {
     const databases = request.databases ?? new Map([...source.databases.size === 0 ? [0] : source.databases.keys()].map((db) => [db, db]));
     const definitions = new Definitions({
       source, target, databases, progress, copied: this.#copied, replaces: request.existingKeys !== 'refuse', dictionaries: request.dictionaries,
+      skipsUnsupported: request.skipsUnsupported,
     });
     const run = new CopyRun({ request, source, target, databases, definitions, progress });
     const work = async (): Promise<void> => {
@@ -92,7 +97,8 @@ export class Import {
       if (request.follows) progress.say(copied);
       else await upstream.expectLinked();
       this.#isFollowing = request.follows;
-      const ending = request.follows ? await new Following(run, { request, source, progress }).follow(() => this.#isToEnd) : copied;
+      const parts = { request, source, progress, onInSync: () => { this.#wasInSync = true; } };
+      const ending = request.follows ? await new Following(run, parts).follow(() => this.#isToEnd) : copied;
       const evicted = await run.checkEvictions();
       if (evicted > 0) return progress.succeed(`${request.follows ? 'All changes so far were copied.' : copied} The target has evicted ${plural(evicted, 'key')}.`);
       if (request.follows) await refuseLack(run, source, target, databases);

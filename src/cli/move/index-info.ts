@@ -15,13 +15,18 @@ const flags = ['NOSTEM', 'CASESENSITIVE', 'WITHSUFFIXTRIE', 'INDEXEMPTY', 'INDEX
 const vectorOptions = { data_type: 'TYPE', dim: 'DIM', distance_metric: 'DISTANCE_METRIC', M: 'M', ef_construction: 'EF_CONSTRUCTION' } as const;
 const wordsPerCommand = 1000;
 
-export async function askForIndex(source: Side, name: string, note: (text: string) => void): Promise<Index> {
+/** Is told of a part of an index that the server does not give. */
+type Note = (text: string, part: 'aliases' | 'synonyms') => void;
+
+export async function askForIndex(source: Side, name: string, note: Note): Promise<Index> {
   const node = source.nodes[0]!;
   const create = createCommandOf(await source.call(node, 0, 'FT.INFO', name));
   const aliases = await source.tryCall(node, 0, 'FT.ALIASLIST', name) as readonly string[] | undefined;
-  if (aliases === undefined) note(`${source.name} does not tell the aliases of its indexes: add those with FT.ALIASADD`);
+  if (aliases === undefined) {
+    note(`${source.name} does not tell the aliases of its indexes: add those with FT.ALIASADD`, 'aliases');
+  }
   const synonyms = await source.tryCall(node, 0, 'FT.SYNDUMP', name);
-  if (synonyms === undefined) note(`${source.name} does not allow FT.SYNDUMP, so synonyms are left out`);
+  if (synonyms === undefined) note(`${source.name} does not allow FT.SYNDUMP, so synonyms are left out`, 'synonyms');
   const pairs = [...pairsIn(synonyms)].flatMap(([word, groups]) => (groups as Words).map((group) => ({ group: String(group), word })));
   const additions = [...Map.groupBy(pairs, ({ group }) => group)]
     .flatMap(([group, members]) => inCommands(['FT.SYNUPDATE', name, group], members.map(({ word }) => word)));

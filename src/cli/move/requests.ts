@@ -31,6 +31,7 @@ export interface ImportRequest extends PairRequest {
   readonly avoidsPsync: boolean;
   readonly enablesEvents: boolean;
   readonly allowsEviction: boolean;
+  readonly skipsUnsupported: boolean;
   readonly dictionaries: readonly string[];
 }
 

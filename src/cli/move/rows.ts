@@ -68,6 +68,7 @@ export const moveCommands: readonly Command[] = [
       'enable-events': flag("set the source's notify-keyspace-events, if PSYNC is not used").with({ needs: 'follow' }),
       dictionary: parsed('NAME', bytesOf, 'a dictionary of FT.DICTADD to copy without PSYNC').repeated(),
       'allow-eviction': flag('the target is a cache, and may evict keys. Otherwise that is a failure'),
+      'skip-unsupported': flag("leave out refused indexes, and other modules' data outside keys"),
     },
     read: (values, environment): ImportRequest => ({
       ...pairOf(values, environment),
@@ -76,6 +77,7 @@ export const moveCommands: readonly Command[] = [
       enablesEvents: values['enable-events'],
       quietMs: 1000 * (values['until-quiet'] ?? Infinity),
       allowsEviction: values['allow-eviction'],
+      skipsUnsupported: values['skip-unsupported'],
       dictionaries: values.dictionary,
       existingKeys: values.merge ? 'merge' : values.flush ? 'flush' : 'refuse',
     }),
@@ -84,8 +86,8 @@ export const moveCommands: readonly Command[] = [
   command({
     name: 'compare',
     summary: 'checks that two servers have the same data',
-    details: `It compares keys, values and expiry times, and changes nothing. Keys that differ are read again, since an
-      import may be about to copy them. ${logins} The exit code is 1 for a difference, and 3 for a failure.`,
+    details: `It compares keys, values, expiry times, functions and indexes, and changes nothing. What differs is read
+      again, since an import may be about to copy it. ${logins} The exit code is 1 for a difference, and 3 for a failure.`,
     arguments: {
       ...pairArguments,
       tolerance: integer('MS', 0, 999_999, 'by how much expiry times may differ').default(1000),

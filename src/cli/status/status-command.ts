@@ -34,7 +34,7 @@ async function find(server: Endpoint, terminal: Terminal): Promise<Found> {
   });
   const info = fieldsOf(text);
   if (info.has('group_state')) {
-    const status = await collectGroup([server]);
+    const status = await collectGroup([server], [], { readsFiles: true });
     return { kind: 'group', status, lines: drawGroup(status, terminal) };
   }
   if (info.get('cluster_enabled') === '1') {

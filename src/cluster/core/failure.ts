@@ -45,8 +45,8 @@ export function failIfAgreed(core: CoreContext, id: string): void {
 }
 
 /**
- * Marks a suspect as failed whose address another node has taken, and of which nobody has told a new one. Redis and
- * earlier releases never suspect a node without an address, so where they vote no majority would report it.
+ * Marks a suspect as failed whose address another node has taken, and of which nobody has told a new one. Redis
+ * never suspects a node without an address, so where it votes no majority would report it.
  */
 export function failReplaced(core: CoreContext, id: string): void {
   const node = nodeOf(core.state, id);

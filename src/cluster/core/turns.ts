@@ -5,7 +5,7 @@
  * Each candidate makes the same queue from what all members hear: the primaries that have failed, or whose replica
  * has been chosen by an operator or has asked, in the order of their ids. The winner's pong takes its primary out
  * of the queue, so an election follows the last within a round trip. A primary whose replicas do not use their turn is
- * passed over. Redis, Valkey and earlier releases take no turns, so their replicas go first.
+ * passed over. Redis and Valkey take no turns, so their replicas go first.
  */
 import { MessageFlag } from '../bus/message.ts';
 import { NodeFlag, hasFailed } from '../node-info.ts';
@@ -102,7 +102,7 @@ function isStrangerDue(core: CoreContext, { id, primaryId }: NodeInfo): boolean 
   return isStranger(core, id) && hasFailedWithin(core, primaryId, strangersMs);
 }
 
-/** Whether a node has answered as Redis, Valkey and earlier releases do. */
+/** Whether a node has answered as Redis and Valkey do. */
 function isStranger({ peers }: CoreContext, id: string): boolean {
   return ((peers.get(id)?.pongFlags ?? MessageFlag.takesTurns) & MessageFlag.takesTurns) === 0;
 }

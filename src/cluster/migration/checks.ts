@@ -16,6 +16,8 @@ import type { Range } from './ranges.ts';
 export interface WantedExport {
   readonly ranges: readonly Range[];
   readonly nodeId: string;
+  /** AUTH with a user and a password, in place of the node's own login. */
+  readonly login?: readonly string[];
 }
 
 interface Busy {
@@ -75,8 +77,11 @@ export function readExports(state: ClusterState, words: readonly string[], expor
     const fault = checkTarget(state, nodeId) ?? checkMine(state, ranges);
     if (fault !== undefined) return fault;
     if (wanted.some((former) => overlap(former.ranges, ranges))) return clusterErrors.migrationsOverlap;
-    wanted.push({ ranges, nodeId });
     at += 2;
+    const login = words[at]?.toLowerCase() === 'auth' ? words.slice(at, at + 3) : undefined;
+    if (login !== undefined && login.length < 3) return errors.syntax;
+    wanted.push({ ranges, nodeId, ...(login && { login }) });
+    at += login?.length ?? 0;
   }
   return wanted.map(({ ranges }) => checkIdle(ranges, exports)).find((failure) => failure !== undefined) ?? wanted;
 }

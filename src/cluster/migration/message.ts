@@ -7,7 +7,7 @@
  *   (data …)   ───────────────▶     applies, unseen
  *   sync       ───────────────▶     has what it got on disk, so that `take` has less to do
  *   pauses writes, keeps the grant
- *   take       ───────────────▶     has everything on disk, keeps that it owns the slots
+ *   take       ───────────────▶     has as many keys as the source and all on disk, keeps that it owns the slots
  *              ◀───────────────     taken
  *   keeps the new owner
  *   done       ───────────────▶     forgets the task
@@ -19,9 +19,22 @@ export type SourceMessage =
   | { readonly kind: 'establish' | 'outcome' | 'done' | 'alive' }
   /** Valkey and earlier releases send no function libraries among the data, and do not say that they do. */
   | { readonly kind: 'sync'; readonly sendsLibraries?: boolean }
-  /** `epoch` is the greatest that the source knows. */
-  | { readonly kind: 'take'; readonly epoch: bigint }
+  /** `epoch` is the greatest that the source knows. Valkey and rc.4 tell no `keys`. */
+  | { readonly kind: 'take'; readonly epoch: bigint; readonly keys?: KeyBounds }
   | { readonly kind: 'abort'; readonly reason: string };
+
+/**
+ * How many keys the destination must have. `most` is the source's count when its writes were paused, and `least` its
+ * count after the last change was sent. They differ by the keys that expired or were evicted in between.
+ */
+export interface KeyBounds {
+  readonly least: number;
+  readonly most: number;
+}
+
+export function otherKeyCount(atDestination: number, atSource: number): string {
+  return `the destination has ${atDestination} keys in the slots, and the source ${atSource}`;
+}
 
 export type Answer =
   | { readonly kind: 'ok' }

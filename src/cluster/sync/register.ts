@@ -36,9 +36,9 @@ export interface Statement {
   readonly shardId: string;
   readonly register: Register;
   readonly copyId: string;
-  /** Whether the sender is of this shard, is not in sync, and has no keys in the roster's slots. Earlier releases do not say. */
+  /** Whether the sender is of this shard, is not in sync, and has no keys in the roster's slots. */
   readonly isEmpty?: boolean;
-  /** What a sender of this shard that is not in sync has (replication/survivors.ts). Earlier releases do not say. */
+  /** What a sender of this shard that is not in sync has (replication/survivors.ts). */
   readonly evidence?: Evidence | undefined;
   readonly isFromLog?: boolean;
   readonly wantsAnswer: boolean;

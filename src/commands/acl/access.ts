@@ -28,7 +28,7 @@ export interface KnownUser {
   readonly needsNoPassword: boolean;
   readonly flags: readonly string[];
   /** The SHA-256 digests of the user's passwords, in hexadecimal. */
-  readonly passwords: readonly string[];
+  readonly passwords: ReadonlySet<string>;
   /** The rights that are the user's own, as those of a role. */
   readonly own: readonly KnownRights[];
   readonly roles: readonly KnownRole[];

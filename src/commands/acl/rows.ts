@@ -199,8 +199,7 @@ function tryCommand(call: DoorCall): void {
   if (access.find(user) === undefined) return call.fail(errors.userNotFound(user));
   const command = commandIndex.resolve(words);
   if (command === undefined) return call.fail(errors.commandNotFound(call.latin1(3)));
-  const { arity } = command.row;
-  if (arity > 0 ? words.length !== arity : words.length < -arity) return call.fail(wrongArity(command.name));
+  if (!commandIndex.hasArity(command, words)) return call.fail(wrongArity(command.name));
   const refusal = access.judgeCall(user, command.id, words, call.session.modes.db);
   if (refusal === '') call.reply.ok();
   else replyText(call, refusal);
@@ -228,7 +227,7 @@ function describeUser(call: DoorCall): void {
   reply.set(user.flags.length);
   for (const flag of user.flags) reply.bulkString(flag);
   reply.bulkString('passwords');
-  replyTexts(call, user.passwords);
+  replyTexts(call, [...user.passwords]);
   replyRights(call, root!, false);
   reply.bulkString('selectors');
   reply.array(others.length);

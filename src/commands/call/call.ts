@@ -15,16 +15,17 @@ import type { Effects } from '../../effects/effect-writer.ts';
 import { KeyEvent } from '../../effects/key-events.ts';
 import type { ShardStats } from '../../channel/shard-stats.ts';
 import { type Control, Setting } from '../../channel/control.ts';
-import { commandArgc, commandId } from '../../channel/records.ts';
+import { commandArgc, commandId, linesArgc } from '../../channel/records.ts';
+import { CallArguments } from './call-arguments.ts';
 import type { CallContext } from './call-context.ts';
-import { clockAfterUse } from './clock-after-use.ts';
+import { noteUse } from './clock-after-use.ts';
 import { afterUpkeep, areAllFieldsOver, expireKey, isKeyOver, isOwnExpiryOver, needsUpkeep } from './expire-fields.ts';
 import type { CommandHost } from './command-host.ts';
 import { CommandFlag } from '../table/command.ts';
-import { accessClock, expiryOwner, ownExpiryFlag, setAccessClock, typeOf } from '../../keyspace/entry.ts';
+import { accessClock, expiryOwner, ownExpiryFlag, typeOf } from '../../keyspace/entry.ts';
 import { type KeyAhead, KeysAhead } from '../../keyspace/keys-ahead.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
-import { equalsIgnoreCase, latin1, parseInteger, parseInteger64, utf8 } from '../../protocol/ascii.ts';
+import type { ValueView } from '../../keyspace/value-view.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { ReplyWriter } from '../../protocol/reply-writer.ts';
 import type { Request } from '../../protocol/request.ts';
@@ -36,7 +37,7 @@ import { UndeclaredKeyError } from './undeclared-key.ts';
 
 const executePart = (call: Call): void => call.host.executePart();
 
-export class Call {
+export class Call extends CallArguments {
   readonly reply: ReplyWriter;
   stats!: ShardStats;
   readonly control: Control;
@@ -55,16 +56,8 @@ export class Call {
   readonly #heldKeyspaces: Keyspace[] = [];
   readonly #isHeld = new Uint8Array(256);
   #hasOneShard = true;
+  #viewedEntry = 0;
 
-  /** The bytes that argument offsets point into: the ring, a big request, or a log being loaded. */
-  bytes: Uint8Array = new Uint8Array(0);
-  #index: Int32Array = new Int32Array(0);
-  /** Index of the first argument's offset in `#index`. */
-  #first = 0;
-  /** The number that is added to the offset of every argument. */
-  #base = 0;
-  /** Number of arguments with the command's name. */
-  argc = 0;
   /** Position of the command's row in the table. */
   id = 0;
   /** Slot of the first key; 0 for commands without one. */
@@ -80,7 +73,10 @@ export class Call {
   #knownEnd = 0;
   #keyArgument = 0;
   #key: KeyAhead;
-  /** Not 0 while the slot is moving, when the presence of the keys decides what becomes of the command (slot-decision.ts). */
+  /**
+   * Not 0 while the slot is moving, when the presence of the keys decides what becomes of the command
+   * (slot-decision.ts), or under MONITOR.
+   */
   presencePolicy = 0;
   db = 0;
   /** Position of the client among the door's sessions. */
@@ -94,6 +90,8 @@ export class Call {
   #accessClock = 0;
   /** Whether reads leave the access clock alone (CLIENT NO-TOUCH). */
   noTouch = false;
+  /** Whether the client's user may not do everything. */
+  isRestricted = false;
   /** Whether other threads may be reading the shards, and whether a look-up has then found something to change. */
   sharesLocks = false;
   needsExclusiveLocks = false;
@@ -111,6 +109,7 @@ export class Call {
   changes = 0;
 
   constructor(context: CallContext<Call>, effects: Effects) {
+    super();
     this.reply = context.reply;
     this.control = context.control;
     this.random = context.random;
@@ -152,30 +151,30 @@ export class Call {
   load(index: Int32Array, at: number, bytes: Uint8Array, base: number): number {
     const head = index[at]!;
     this.bytes = bytes;
-    this.#index = index;
-    this.#base = base;
+    this.argumentIndex = index;
+    this.argumentBase = base;
     return this.#point(commandId(head), commandArgc(head), index[at + 1]!, at + 2);
   }
 
   /** Points the call at a command of its own, whose arguments are the pairs of offset and length in `args`. */
   point(id: number, argc: number, slot: number, args: Int32Array, bytes: Uint8Array): void {
     this.bytes = bytes;
-    this.#index = args;
-    this.#base = 0;
+    this.argumentIndex = args;
+    this.argumentBase = 0;
     this.#point(id, argc, slot, 0);
   }
 
   pointAt({ id, argc, slot, args, bytes, at }: Request): void {
     this.point(id, argc, slot, args, bytes);
-    this.#base = at;
+    this.argumentBase = at;
   }
 
   #point(id: number, argc: number, slot: number, first: number): number {
     this.id = id;
-    this.argc = argc;
+    this.argc = argc - linesArgc(slot);
     this.slot = slot & 0xffff;
     this.presencePolicy = slot >>> 16;
-    this.#first = first;
+    this.firstArgument = first;
     this.failed = this.isMade = false;
     this.changes = 0;
     this.foundArgument = this.#knownEnd = 0;
@@ -186,14 +185,14 @@ export class Call {
   showRequest(request: Request): void {
     request.id = this.id;
     request.bytes = this.bytes;
-    request.at = this.#base;
-    request.args = this.#first === 0 ? this.#index : this.#index.subarray(this.#first);
+    request.at = this.argumentBase;
+    request.args = this.firstArgument === 0 ? this.argumentIndex : this.argumentIndex.subarray(this.firstArgument);
     request.argc = this.argc;
   }
 
   /** A word of the plan that EXEC has among its arguments. */
   planWord(word: number): number {
-    return this.#index[this.#first + word]!;
+    return this.argumentIndex[this.firstArgument + word]!;
   }
 
   /** Executes the commands that EXEC carries. */
@@ -210,14 +209,16 @@ export class Call {
   /** Without `measure` they are executed, and the replies that the plan has among them are written. */
   #eachPart(measure: ((call: Call) => number) | undefined): number {
     const { id, argc, slot, db } = this;
-    const index = this.#index;
-    const first = this.#first;
+    const index = this.argumentIndex;
+    const first = this.firstArgument;
     let sum = 0;
     // Behind the parts there may be one more argument, with the error for a slot that moves.
     for (let part = first + planWord.firstCommand; part + partWord.args <= first + argc * 2; part = nextPart(index, part)) {
       const args = part + partWord.args;
-      if (index[part] === replyId && !measure) this.reply.raw(this.bytes, this.#base + index[args]!, index[args + 1]!);
-      if (index[part] === replyId) continue;
+      if (index[part] === replyId) {
+        if (!measure) this.reply.raw(this.bytes, this.argumentBase + index[args]!, index[args + 1]!);
+        continue;
+      }
       this.db = index[part + partWord.db]!;
       this.#point(index[part]!, index[part + partWord.argc]!, index[part + partWord.slot]!, args);
       if (!measure && this.hasPartsAhead && !this.ahead.isUsedUp) this.useKeysAhead().pass();
@@ -237,15 +238,15 @@ export class Call {
   /** Returns what `act` does while the call points at a command that this one has made. */
   ofMade<Result>(made: Request, act: (call: Call) => Result): Result {
     const { id, argc, slot, bytes } = this;
-    const index = this.#index;
-    const first = this.#first;
-    const base = this.#base;
+    const index = this.argumentIndex;
+    const first = this.firstArgument;
+    const base = this.argumentBase;
     this.point(made.id, made.argc, made.slot, made.args, made.bytes);
     this.isMade = true;
     const result = act(this);
     this.bytes = bytes;
-    this.#index = index;
-    this.#base = base;
+    this.argumentIndex = index;
+    this.argumentBase = base;
     this.#point(id, argc, slot, first);
     return result;
   }
@@ -254,50 +255,6 @@ export class Call {
     const count = publishMessage(this, isSharded);
     if (this.argc > 2) this.#replicas?.publish(this, isSharded);
     return count;
-  }
-
-  // Arguments. 0 is the command's name.
-
-  offset(i: number): number {
-    return this.#base + this.#index[this.#first + i * 2]!;
-  }
-
-  length(i: number): number {
-    return this.#index[this.#first + i * 2 + 1]!;
-  }
-
-  /** Bytes from the first argument to the end of the last. */
-  get spanBytes(): number {
-    const last = this.argc - 1;
-    return this.offset(last) + this.length(last) - this.offset(0);
-  }
-
-  /** Whether argument `i` is the given lower-case word, in any case. */
-  is(i: number, lowerCaseWord: Uint8Array): boolean {
-    return equalsIgnoreCase(this.bytes, this.offset(i), this.length(i), lowerCaseWord);
-  }
-
-  /** Argument `i` as text, one character a byte. Not for hot paths. */
-  latin1(i: number): string {
-    return latin1(this.bytes, this.offset(i), this.length(i));
-  }
-
-  text(i: number): string {
-    return utf8(this.bytes, this.offset(i), this.length(i));
-  }
-
-  /** Argument `i` as a safe integer, or NaN (then `int64` tells an integer beyond 2^53 from none). */
-  int(i: number): number {
-    return parseInteger(this.bytes, this.offset(i), this.length(i));
-  }
-
-  int64(i: number): bigint | undefined {
-    return parseInteger64(this.bytes, this.offset(i), this.length(i));
-  }
-
-  /** Takes the last argument away, which the door has added. */
-  takeLast(): string {
-    return this.latin1(--this.argc);
   }
 
   // Keys.
@@ -406,12 +363,25 @@ export class Call {
     return entry;
   }
 
-  /** Readers that share a lock may race here, which at worst loses one use of an LFU counter. */
-  touch({ arena }: Keyspace, entry: number, db: number = this.db): void {
-    const clock = accessClock(arena, entry);
-    if (clock === this.#accessClock) return;
-    const next = clockAfterUse(this, db, clock, (this.#flagsOf[this.id]! & CommandFlag.write) !== 0);
-    if (next !== clock) setAccessClock(arena, entry, next);
+  touch(keyspace: Keyspace, entry: number, db: number = this.db): void {
+    if (accessClock(keyspace.arena, entry) === this.#accessClock) return;
+    noteUse(this, db, keyspace, entry, (this.#flagsOf[this.id]! & CommandFlag.write) !== 0);
+  }
+
+  /** Has `read` find the value of a view under key argument 1. */
+  readIn(view: ValueView, read: (call: Call) => void): void {
+    const own = this.#ownKeyspace;
+    const hasOneShard = this.#hasOneShard;
+    this.#ownKeyspace = view.keyspace;
+    this.#hasOneShard = true;
+    this.#viewedEntry = view.entry;
+    try {
+      read(this);
+    } finally {
+      this.#ownKeyspace = own;
+      this.#hasOneShard = hasOneShard;
+      this.#viewedEntry = 0;
+    }
   }
 
   /** Whether an entry's time is over, or that of all fields of a hash. Never while a log is loaded. */
@@ -457,8 +427,8 @@ export class Call {
   }
 
   #countLookUp(isHit: boolean): void {
-    if (this.sharesLocks) this.lookUps.add(isHit);
-    else this.stats.countLookUp(this.db, isHit);
+    if (!this.sharesLocks) this.stats.countLookUp(this.db, isHit);
+    else if (!this.needsExclusiveLocks) this.lookUps.add(isHit);
   }
 
   #holds(shard: number): boolean {
@@ -467,6 +437,7 @@ export class Call {
 
   /** The entry of key argument `i`, expired or not, or 0. Nothing changes. */
   findStored(keyspace: Keyspace, slot: number, i: number): number {
+    if (this.#viewedEntry !== 0) return this.#viewedEntry;
     return i > this.foundArgument ? this.lookUp(keyspace, slot, i) : this.#keyArguments.find(this, keyspace, slot, i);
   }
 

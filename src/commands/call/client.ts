@@ -35,7 +35,7 @@ export interface Client {
   readonly ended: boolean;
 
   /** What the client has queued since MULTI. */
-  readonly transaction: { readonly count: number; readonly byteLength: number } | undefined;
+  readonly transaction: Readonly<Record<'count' | 'byteLength' | 'memoryBytes', number>> | undefined;
   /** The keys that the client watches, with their databases. */
   readonly watchedKeys: ReadonlySet<string>;
   /** The memory that its watches take until they are ended. */

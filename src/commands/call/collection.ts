@@ -15,8 +15,6 @@ export const wrongTypeEntry = -1;
 /** Room for blocks that grow with a small change: table buckets, tree nodes, a listpack that is converted. */
 const overheadBytes = 256 * 1024;
 const argumentOverheadBytes = 128;
-/** The free address space with which the sizes of the arguments need not be added up. */
-const plentyBytes = 64 * 2 ** 20;
 
 /** The live entry of key argument `i` for reading, 0 if there is none, or wrongTypeEntry. */
 export function findCollection(call: Call, i: number, type: number): number {
@@ -54,10 +52,6 @@ export function removeIfEmpty(call: Call, i: number, entry: number): void {
 
 /** Throws ArenaFullError unless the shard of key argument `i` can take all arguments. */
 export function assureRoomForArguments(call: Call, i: number): void {
-  const keyspace = call.keyspaceOf(i);
-  const { arena } = keyspace;
-  if (call.argc < 64 && arena.maxBytes - arena.reservedBytes > plentyBytes && call.spanBytes < plentyBytes / 4) return;
-  let bytes = overheadBytes + call.argc * argumentOverheadBytes;
-  for (let at = 1; at < call.argc; at++) bytes += call.length(at) * 1.25;
-  keyspace.assureRoom(Math.ceil(bytes));
+  const { spanBytes } = call;
+  call.keyspaceOf(i).assureRoom(overheadBytes + call.argc * argumentOverheadBytes + spanBytes + (spanBytes >>> 2));
 }

@@ -10,13 +10,15 @@ import { KeyEvent } from '../../effects/key-events.ts';
 import { chargeTo } from '../../keyspace/accounts.ts';
 import { changeMark } from '../../keyspace/change-mark.ts';
 import {
-  coldFlag, expiryFlag, expiryMs, fieldExpiryFlag, keyLength, keyOffset, ownExpiryFlag, typeOf, ValueType,
+  accessClock, coldFlag, expiryFlag, expiryMs, fieldExpiryFlag, isCompressed, keyLength, keyOffset, ownExpiryFlag,
+  typeOf, ValueType,
 } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { comeBack } from '../../persistence/cold-values.ts';
 import type { ListpackValue } from '../../structures/listpack-value.ts';
 import { leavesValues } from '../table/command.ts';
 import type { Call } from './call.ts';
+import { isInUse } from './clock-after-use.ts';
 import { elementText, logElement } from './element.ts';
 
 /**
@@ -46,7 +48,12 @@ export function afterUpkeep(call: Call, db: number, slot: number, entry: number,
   if (!keepsFields && (keyspace.arena.i32[entry * 2]! & fieldExpiryFlag) !== 0) {
     expireFields(call, db, slot, entry, Infinity);
   }
-  return (flags & leavesValues) === 0 ? comeBack(keyspace, db, slot, entry) : entry;
+  if ((flags & leavesValues) !== 0) return entry;
+  if (isCompressed(keyspace.arena, entry) && !call.noTouch) {
+    const clock = accessClock(keyspace.arena, entry);
+    keyspace.compressed.noteRead(entry, isInUse(call.control, db, clock, call.countedFromMs));
+  }
+  return comeBack(keyspace, db, slot, entry);
 }
 
 export function isKeyOver(call: Call, { arena }: Keyspace, entry: number): boolean {

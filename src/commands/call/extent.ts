@@ -2,7 +2,7 @@
  * Tells how much of a value a command is going to read, before it does. This decides whether the door may execute it
  * itself.
  */
-import { isCold, isCompressed, typeOf, ValueType } from '../../keyspace/entry.ts';
+import { isCold, isCompressed, typeOf, typeOfKey, ValueType } from '../../keyspace/entry.ts';
 import { type ScriptStore, ScriptTrait } from '../../channel/script-store.ts';
 import { expandedBytes } from '../../keyspace/expanded-bytes.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
@@ -24,8 +24,8 @@ export const copiedBytesPerElement = 512;
 export const removedElement = 8;
 /** What an element of a list counts as that may have to be decompressed. */
 const compressedElement = 8;
-/** The fewest bytes that a field of a hash takes with its value. */
-const fieldBytesMin = 4;
+/** The bytes of a compressed value that take as long as an element to bring back and to read. */
+const compressedBytesPerElement = 4;
 /** What `peekValue` returns for a value that is cold. */
 export const onDisk = -1;
 /** The number of blocks beyond which a value is not measured, since that takes time itself. */
@@ -36,27 +36,35 @@ export function elementsToRead(call: Call, extent: number): number {
   if (extent >= Extent.script) return Infinity;
   const keyspace = call.keyspaceOf(1);
   const entry = call.findToWeigh(1);
-  if (entry !== 0 && isCold(keyspace.arena, entry)) return extent === Extent.count ? Infinity : elementsOfCold(keyspace, entry);
+  if (entry !== 0 && isCold(keyspace.arena, entry)) {
+    return elementsOfCold(call, 1) + (extent === Extent.count ? countOf(call) : 0);
+  }
   if (extent === Extent.bytes) return entry === 0 ? 0 : elementsOfBytes(keyspace, entry);
   if (entry === 0 || typeOf(keyspace.arena, entry) === ValueType.string) return 0;
   if (extent === Extent.end) return typeOf(keyspace.arena, entry) === ValueType.list ? elementsOfEnds(keyspace, entry) : 0;
-  if (extent === Extent.count && call.argc === 2) return 1;
-  if (extent === Extent.count) return Number.isNaN(call.int(2)) ? Infinity : Math.abs(call.int(2));
+  if (extent === Extent.count) return countOf(call);
   if (extent === Extent.excess) return Math.max(0, keyspace.kindOf(entry).length(entry) - keptEntries(call));
   const weight = typeOf(keyspace.arena, entry) === ValueType.list && keyspace.lists.hasCompressed(entry) ? compressedElement : 1;
   return weight * askedElements(call, extent === Extent.range, keyspace.kindOf(entry).length(entry));
 }
 
-function elementsOfCold({ arena, compressed }: Keyspace, entry: number): number {
-  return isCompressed(arena, entry) ? compressed.plainBytes(entry) / fieldBytesMin : Infinity;
+function countOf(call: Call): number {
+  return call.argc === 2 ? 1 : Number.isNaN(call.int(2)) ? Infinity : Math.abs(call.int(2));
+}
+
+/** Returns what it takes to read all of the cold value of key argument `i`. */
+export function elementsOfCold(call: Call, i: number): number {
+  const { arena, compressed } = call.keyspaceOf(i);
+  const entry = call.findToWeigh(i);
+  return isCompressed(arena, entry) ? Math.ceil(compressed.plainBytes(entry) / compressedBytesPerElement) : Infinity;
 }
 
 /** Returns the entry of key argument `i` if it has a value of this type, expired or not; else 0 or `onDisk`. Nothing changes. */
 export function peekValue(call: Call, i: number, type: number): number {
   const keyspace = call.keyspaceOf(i);
   const entry = call.findToWeigh(i);
-  if (entry !== 0 && isCold(keyspace.arena, entry)) return onDisk;
-  return entry !== 0 && typeOf(keyspace.arena, entry) === type ? entry : 0;
+  if (entry === 0 || typeOfKey(keyspace.arena, entry) !== type) return 0;
+  return isCold(keyspace.arena, entry) ? onDisk : entry;
 }
 
 /** Whether doors run the script or function that argument 1 names, in the way that `extent` says. */

@@ -36,11 +36,10 @@ export interface FilesReport {
   /** Why the files cannot be read; else ''. */
   readonly error: string;
   readonly differences: readonly Difference[];
-  /** Earlier releases report none of the following. */
-  readonly overridden?: readonly Override[];
+  readonly overridden: readonly Override[];
   /** The consequences of GROUP APPLY, without and with PRUNE. */
-  readonly ifApplied?: Consequences;
-  readonly ifPruned?: Consequences;
+  readonly ifApplied: Consequences;
+  readonly ifPruned: Consequences;
 }
 
 /** A source of passwords that has no effect, and the source that wins, both in words. `name` is as in Difference. */

@@ -19,8 +19,11 @@ export interface Indexes {
   infoFields(): [name: string, value: string | number][];
   /** Hands plain data to the workers of these shards, behind all commands so far. Resolves with an answer of each worker. */
   ask(shards: readonly number[], question: unknown): Promise<unknown[]>;
-  /** Executes commands as the node itself. A character is a byte. Rejects with the text of the first error reply. */
-  execute(commands: readonly (readonly string[])[]): Promise<void>;
+  /**
+   * Executes commands as the node itself. A character is a byte. Resolves with the last reply, or rejects with the
+   * first error.
+   */
+  execute(commands: readonly (readonly string[])[], db?: number): Promise<unknown>;
   /** Starts a thread that calls `serveQueries` with the port. Resolves when that thread has failed, which is logged. */
   runThread(port: MessagePort): Promise<void>;
 }

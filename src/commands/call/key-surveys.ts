@@ -7,6 +7,8 @@ export interface PrefixQuestion {
   readonly idleSeconds: number | undefined;
   /** Returns the patterns of the keys of a database that count; undefined for all. */
   readonly visibleIn: (db: number) => readonly string[] | undefined;
+  /** Whether the user who asks may not do everything. */
+  readonly isRestricted?: boolean;
   /** Whether somebody still waits for the answer. */
   readonly isWanted: () => boolean;
 }

@@ -2,11 +2,13 @@
 import type { ShardStats } from '../../channel/shard-stats.ts';
 
 export class LookUps {
+  /** The bytes of the compressed values that it has read. */
+  decompressedBytes = 0;
   #hitCount = 0;
   #missCount = 0;
 
   clear(): void {
-    this.#hitCount = this.#missCount = 0;
+    this.#hitCount = this.#missCount = this.decompressedBytes = 0;
   }
 
   add(isHit: boolean): void {

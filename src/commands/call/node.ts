@@ -69,7 +69,10 @@ export interface Node extends AnyDoorNode {
   readonly activity: { report(user: string, asksOthers: boolean, login?: Login): Promise<string> };
   readonly commandLogs: Readonly<Record<CommandLogName, CommandLog>>;
   /** The shards' keyspaces, whose counts may be read at any time. */
-  readonly pool: { readonly keyspaces: readonly Keyspace[]; readonly control: Pick<Control, 'locks' | 'shardCount'> };
+  readonly pool: {
+    readonly keyspaces: readonly Keyspace[];
+    readonly control: Pick<Control, 'locks' | 'settings' | 'shardCount'>;
+  };
   /** Takes in what shards have reported so far. */
   takeReports(): void;
 
@@ -94,8 +97,12 @@ export interface Node extends AnyDoorNode {
   readonly hotKeys: HotKeySession;
   readonly keyWindows: KeyWindows;
   readonly keySurveys: KeySurveys;
-  /** `force` has so many doors and workers run for now, and moves clients between the doors. Only tests need it. */
-  readonly threads: { force(doorCount: number, workerCount: number): Promise<number> };
+  readonly threads: {
+    /** Has so many doors and workers run for now, and moves clients between the doors. Only tests need it. */
+    force(doorCount: number, workerCount: number): Promise<number>;
+    /** Has all threads return the memory to the system that they do not use. */
+    giveBack(): Promise<void>;
+  };
   /** Cuts the connections that the node opens to these places, and heals all others. Only tests need it. */
   cutOff(places: readonly { readonly host: string; readonly port: number }[]): void;
   /** Waits until what was written to the slots is in their counts, with no more coming until the function given is called. */
@@ -184,5 +191,5 @@ export interface SlotStatistics {
   keyCount(slot: number): number;
   counts(slot: number): SlotCounts;
   /** Bytes that the slots take; slots without keys take none. */
-  usedBytes(slots: readonly number[]): Promise<Map<number, number>>;
+  usedBytes(slots: readonly number[], isRestricted: boolean): Promise<Map<number, number>>;
 }

@@ -17,7 +17,7 @@ export function sumOfReplies(replies: readonly string[]): number {
   return replies.reduce((sum, reply) => sum + (reply.startsWith(':') ? Number(reply.slice(1)) : 0), 0);
 }
 
-/** Whether an id names one client in a whole group. Members of earlier releases count from 1. */
+/** Whether an id names one client in a whole group. Servers outside a group count from 1. */
 export function isGroupId(id: number): boolean {
   return id >= groupIdMin;
 }

@@ -8,6 +8,16 @@ export interface Primary {
   readonly ranges: readonly { readonly start: number; readonly end: number }[];
 }
 
+/**
+ * A question whose slots have moved is asked so often, after a wait of this step times the number of attempts so far.
+ */
+export const [attemptsMax, retryStepMs] = [8, 50];
+
+/** Returns the text by which nodes compare their views of a node's slots. A replica has none. */
+export function slotsOf(primary: Primary | undefined): string {
+  return (primary?.ranges ?? []).map(({ start, end }) => `${start}-${end}`).join(' ');
+}
+
 export interface Peers {
   /** In the order of their first slots, with those that have none last. Empty without cluster mode. */
   readonly primaries: readonly Primary[];

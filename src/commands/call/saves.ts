@@ -8,12 +8,18 @@ export interface Saves {
   readonly begun: Promise<void>;
   /** The time of the last snapshot that succeeded, or of the start, in milliseconds since 1970. */
   readonly lastSavedMs: number;
-  /** Resolves once the data of this moment is on the disk; rejects if it could not be written, which the log tells. */
-  save(): Promise<void>;
+  /**
+   * Resolves once the data of this moment is on the disk; rejects if it could not be written, which the log tells.
+   * FLUSHALL cancels a snapshot that is not awaited.
+   */
+  save(isAwaited?: boolean): Promise<void>;
   /** Does what `save` does for all that was answered before. A snapshot that is under way already does not count. */
   saveAll(): Promise<void>;
   readonly hasSavePoints: boolean;
-  /** With save points, resolves once the file no longer has what FLUSHALL has removed so far, or cannot be written. */
+  /**
+   * Cancels a BGSAVE that has keys which FLUSHALL has removed. With save points, resolves once the file no longer has
+   * these keys, or cannot be written.
+   */
   saveAfterFlush(): Promise<void>;
 }
 

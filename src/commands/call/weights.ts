@@ -1,9 +1,11 @@
 /** Bounds on work, in elements (shard/work-bound.ts), that commands of several types share. Nothing changes, and the arguments may be wrong. */
-import { Setting } from '../../channel/control.ts';
-import { isCold, maxInlineValueBytes, typeOf, valueLength, ValueType } from '../../keyspace/entry.ts';
+import { isCold, maxInlineValueBytes, typeOfKey, valueLength, ValueType } from '../../keyspace/entry.ts';
+import { hasSlowValues } from '../../keyspace/read-cold.ts';
 import { wordBytes } from '../../protocol/ascii.ts';
 import type { Call } from './call.ts';
-import { bytesPerElement, copiedBytesPerElement, elementsToRead, measuredBlocks, onDisk, peekValue } from './extent.ts';
+import {
+  bytesPerElement, copiedBytesPerElement, elementsOfCold, elementsToRead, measuredBlocks, onDisk, peekValue,
+} from './extent.ts';
 import { Extent } from './extent-kinds.ts';
 
 const [countWord, exactlyWord] = [wordBytes('count'), wordBytes('exactly')];
@@ -40,8 +42,12 @@ export function elementsOfValue(call: Call, i: number, count: number, stringByte
   const keyspace = call.keyspaceOf(i);
   const entry = call.findToWeigh(i);
   if (entry === 0) return 0;
-  if (isCold(keyspace.arena, entry)) return Infinity;
-  const type = typeOf(keyspace.arena, entry);
+  const type = typeOfKey(keyspace.arena, entry);
+  if (isCold(keyspace.arena, entry)) {
+    const elements = elementsOfCold(call, i);
+    if (elements === Infinity || type === ValueType.string) return elements;
+    return elements * (type > ValueType.hash ? call.argc : 1) + keyspace.compressed.length(entry) * handledElement;
+  }
   if (type === ValueType.string) return Math.ceil(valueLength(keyspace.arena, entry) / stringBytes);
   const kind = keyspace.kindOf(entry);
   const blockCount = kind.blockCount(entry);
@@ -55,9 +61,10 @@ export function elementsOfValue(call: Call, i: number, count: number, stringByte
 /** Bounds a write into the first `bytes` bytes of the first argument's string, which is moved and filled with zeros if it is shorter. */
 export function elementsOfGrowth(call: Call, bytes: number): number {
   const isSmall = bytes >= 0 && bytes <= maxInlineValueBytes;
-  if (isSmall && call.control.settings[Setting.mayHaveCold] === 0) return handledElement;
+  if (isSmall && !hasSlowValues(call.keyspaceOf(1))) return handledElement;
   const entry = peekValue(call, 1, ValueType.string);
-  if (entry === onDisk || !(bytes >= 0)) return Infinity;
+  if (!(bytes >= 0)) return Infinity;
+  if (entry === onDisk) return elementsOfCold(call, 1) + Math.ceil(bytes / bytesPerElement);
   const isLongEnough = entry !== 0 && valueLength(call.keyspaceOf(1).arena, entry) >= bytes;
   // A string that is long enough may be gone by the time of the command.
   return Math.ceil(bytes / (isLongEnough ? copiedBytesPerElement : bytesPerElement));

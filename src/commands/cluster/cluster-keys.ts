@@ -1,6 +1,6 @@
 /** CLUSTER GETKEYSINSLOT and FLUSHSLOT: the cluster commands that need a slot's keys, so they run on its shard. */
 import { SLOT_COUNT } from '../../base/crc16.ts';
-import { Setting } from '../../channel/control.ts';
+import { Setting, SlotClaim } from '../../channel/control.ts';
 import { ChangedKey } from '../../effects/changed-key.ts';
 import { KeyEvent } from '../../effects/key-events.ts';
 import { keyLength, keyOffset } from '../../keyspace/entry.ts';
@@ -50,6 +50,10 @@ export const flushSlot = shardRow('flushslot', {
     if (Number.isNaN(slot) || !isSlot(slot)) return call.fail(clusterErrors.invalidSlotArgument);
     // Large values are freed in steps either way.
     if (call.argc === 4 && !call.is(MODE, asyncWord) && !call.is(MODE, syncWord)) return call.fail(errors.syntax);
+    // What the node executes of its primary or of a migration's source, at time 0, is right as it is.
+    if (call.nowMs !== 0 && call.control.slotClaims[slot] === SlotClaim.imported) {
+      return call.fail(clusterErrors.slotImportedHere(slot));
+    }
     call.effects.beginTransaction();
     for (let db = 0; db < call.keyspaceOfSlot(slot).databaseCount; db++) removeAll(call, db, slot);
     call.effects.endTransaction();

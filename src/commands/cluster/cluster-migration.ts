@@ -35,7 +35,7 @@ export const migrationCommands: readonly DoorCommand[] = [
   migrationRow('migrateslots', {
     arity: -4, flags: admin,
     since: '9.0.0', summary: 'Moves slots of this node to others.',
-    syntax: 'CLUSTER MIGRATESLOTS SLOTSRANGE start-slot end-slot [start-slot end-slot ...] NODE node-id [SLOTSRANGE start-slot end-slot [start-slot end-slot ...] NODE node-id ...]',
+    syntax: 'CLUSTER MIGRATESLOTS SLOTSRANGE start-slot end-slot [start-slot end-slot ...] NODE node-id [AUTH username password] [SLOTSRANGE start-slot end-slot [start-slot end-slot ...] NODE node-id [AUTH username password] ...]',
     complexity: 'O(N) with N slots',
     execute: migrateSlots,
   }),
@@ -73,7 +73,9 @@ function cancelExports(call: DoorCall, migrations: SlotMigrations): void {
 }
 
 function migrateSlots(call: DoorCall, migrations: SlotMigrations): void {
-  const failure = migrations.beginExports(wordsFrom(call, FIRST));
+  const words = wordsFrom(call, FIRST);
+  for (const [i, word] of words.entries()) if (word.toLowerCase() === 'auth') call.hide(FIRST + i + 1, FIRST + i + 2);
+  const failure = migrations.beginExports(words);
   if (failure === undefined) call.reply.ok();
   else call.fail(failure);
 }
@@ -198,7 +200,10 @@ function messageOf(call: DoorCall, word: string): SourceMessage | undefined {
   if (word === 'outcome' || word === 'done' || word === 'alive') return { kind: word };
   if (call.argc < FIRST + 3) return undefined;
   const argument = call.latin1(FIRST + 2);
-  if (word === 'take' && /^\d{1,20}$/.test(argument)) return { kind: 'take', epoch: BigInt(argument) };
+  if (word === 'take' && /^\d{1,20}$/.test(argument)) {
+    const keys = call.argc < FIRST + 5 ? {} : { keys: { least: call.int(FIRST + 3), most: call.int(FIRST + 4) } };
+    return { kind: 'take', epoch: BigInt(argument), ...keys };
+  }
   return word === 'abort' ? { kind: 'abort', reason: argument } : undefined;
 }
 

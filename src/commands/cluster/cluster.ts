@@ -393,7 +393,8 @@ function meet(call: DoorCall, cluster: ClusterNode): void {
   if (Number.isNaN(portNumber)) return call.fail(clusterErrors.clusterInvalidPort(port));
   if (Number.isNaN(busPortNumber)) return call.fail(clusterErrors.clusterInvalidBusPort(busPort ?? ''));
   if (isIP(host) === 0 || !isPort(portNumber) || !isPort(busPortNumber)) return call.fail(clusterErrors.clusterInvalidAddress(host, port));
-  cluster.meet(host, portNumber, busPortNumber);
+  const refusal = cluster.meet(host, portNumber, busPortNumber);
+  if (refusal !== undefined) return call.fail(`ERR ${refusal}`);
   call.reply.ok();
 }
 

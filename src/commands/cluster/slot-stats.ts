@@ -37,7 +37,7 @@ function ofRange(call: DoorCall): void | Promise<void> {
   if (!isSlot(start) || !isSlot(end)) return call.fail(clusterErrors.invalidSlotArgument);
   if (start > end) return call.fail(clusterErrors.startSlotGreater(start, end));
   const { slotStatistics } = call.server;
-  return reply(call.reply, slotStatistics, slotStatistics.ownSlots().filter((slot) => slot >= start && slot <= end));
+  return reply(call, slotStatistics, slotStatistics.ownSlots().filter((slot) => slot >= start && slot <= end));
 }
 
 function inOrder(call: DoorCall): void | Promise<void> {
@@ -46,13 +46,13 @@ function inOrder(call: DoorCall): void | Promise<void> {
   if (metric === undefined || !isEnabled(slotStatistics, metric)) return call.fail(clusterErrors.unknownSlotMetric);
   const filters = readFilters(call);
   if (typeof filters === 'string') return call.fail(filters);
-  if (metric === 'memory-bytes') return byMemory(call.reply, slotStatistics, filters);
-  return reply(call.reply, slotStatistics, first(slotStatistics.ownSlots(), (slot) => figure(slotStatistics, slot, metric), filters));
+  if (metric === 'memory-bytes') return byMemory(call, slotStatistics, filters);
+  return reply(call, slotStatistics, first(slotStatistics.ownSlots(), (slot) => figure(slotStatistics, slot, metric), filters));
 }
 
-async function byMemory(to: ReplyWriter, statistics: SlotStatistics, filters: Filters): Promise<void> {
+async function byMemory({ reply: to, session }: DoorCall, statistics: SlotStatistics, filters: Filters): Promise<void> {
   const slots = statistics.ownSlots();
-  const usedBytes = await statistics.usedBytes(slots);
+  const usedBytes = await statistics.usedBytes(slots, session.who.account.isRestricted);
   replyWith(to, statistics, first(slots, (slot) => usedBytes.get(slot)!, filters), usedBytes);
 }
 
@@ -108,12 +108,14 @@ function isEnabled(statistics: SlotStatistics, metric: Metric): boolean {
   return metric === 'key-count' || statistics.metrics.includes(neededFor[metric]);
 }
 
-function reply(to: ReplyWriter, statistics: SlotStatistics, slots: readonly number[]): void | Promise<void> {
-  return isEnabled(statistics, 'memory-bytes') ? measured(to, statistics, slots) : replyWith(to, statistics, slots, new Map());
+function reply(call: DoorCall, statistics: SlotStatistics, slots: readonly number[]): void | Promise<void> {
+  if (isEnabled(statistics, 'memory-bytes')) return measured(call, statistics, slots);
+  return replyWith(call.reply, statistics, slots, new Map());
 }
 
-async function measured(to: ReplyWriter, statistics: SlotStatistics, slots: readonly number[]): Promise<void> {
-  replyWith(to, statistics, slots, await statistics.usedBytes(slots));
+async function measured(call: DoorCall, statistics: SlotStatistics, slots: readonly number[]): Promise<void> {
+  const { reply: to, session } = call;
+  replyWith(to, statistics, slots, await statistics.usedBytes(slots, session.who.account.isRestricted));
 }
 
 /** Answers with an array for each slot: its number, and a map of what is counted. */

@@ -1,6 +1,6 @@
 /** TRIMSLOTS: removes what is left in slots that belong to another node. Primaries of Redis 8.4 send it to their replicas. */
 import { SLOT_COUNT } from '../../base/crc16.ts';
-import { Setting, SlotAccess } from '../../channel/control.ts';
+import { Setting, SlotClaim } from '../../channel/control.ts';
 import { wordBytes } from '../../protocol/ascii.ts';
 import * as clusterErrors from '../../protocol/cluster-errors.ts';
 import * as errors from '../../protocol/errors.ts';
@@ -22,8 +22,12 @@ export const trimslots = shardRow('trimslots', {
     const slots = readSlots(call);
     if (slots === undefined) return;
     // What the node executes of its primary, at time 0, is right as it is.
-    const own = call.nowMs === 0 ? undefined : slots.find((slot) => call.control.slotAccess[slot] !== SlotAccess.none);
-    if (own !== undefined) return call.fail(clusterErrors.slotServedHere(own));
+    const { slotClaims } = call.control;
+    const needed = call.nowMs === 0 ? undefined : slots.find((slot) => slotClaims[slot] !== SlotClaim.none);
+    if (needed !== undefined) {
+      const isOwned = slotClaims[needed] === SlotClaim.owned;
+      return call.fail(isOwned ? clusterErrors.slotServedHere(needed) : clusterErrors.slotImportedHere(needed));
+    }
     call.effects.beginTransaction();
     for (const slot of slots) {
       const keyspace = call.keyspaceOfSlot(slot);

@@ -96,7 +96,7 @@ export function clientCapabilities(session: Client): string {
 /** Returns the bytes that a client takes, without those that are kept for every one. */
 export function clientBytes(client: Client, argumentBytes = bytesOf(client.wait.held)): number {
   const { connection: { input, output, heldBytes }, replies, transaction } = client;
-  const requestBytes = heldBytes + input.capacityBytes + argumentBytes + (transaction?.byteLength ?? 0);
+  const requestBytes = heldBytes + input.capacityBytes + argumentBytes + (transaction?.memoryBytes ?? 0);
   return requestBytes + output.chunkBytes + output.queuedBytes + replies.earlyBytes + namesBytes(client);
 }
 

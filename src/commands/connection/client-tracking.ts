@@ -114,13 +114,19 @@ function refusalOf({ isBroadcast, isOptIn, isOptOut, prefixes }: Asked, before: 
 
 /** Returns the text of an error if two prefixes overlap, since the client would be told twice of a key. */
 function collisionOf(prefixes: readonly string[], existing: readonly string[]): string | undefined {
-  for (const [i, prefix] of prefixes.entries()) {
-    const old = existing.find((other) => overlap(prefix, other));
-    if (old !== undefined) return messageErrors.prefixExists(prefix, old);
-    const other = prefixes.slice(i + 1).find((next) => overlap(prefix, next));
-    if (other !== undefined) return messageErrors.prefixTwice(prefix, other);
+  // In the order of texts, all that begin with a prefix follow it.
+  const overlapping = new Set<string>();
+  let root: string | undefined;
+  for (const text of [...prefixes, ...existing].toSorted()) {
+    if (root !== undefined && text.startsWith(root)) overlapping.add(root).add(text);
+    else root = text;
   }
-  return undefined;
+  const at = prefixes.findIndex((text) => overlapping.has(text));
+  if (at < 0) return undefined;
+  const prefix = prefixes[at]!;
+  const old = existing.find((other) => overlap(prefix, other));
+  if (old !== undefined) return messageErrors.prefixExists(prefix, old);
+  return messageErrors.prefixTwice(prefix, prefixes.slice(at + 1).find((next) => overlap(prefix, next))!);
 }
 
 function overlap(a: string, b: string): boolean {

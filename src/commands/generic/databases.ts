@@ -39,6 +39,7 @@ export const flushdb = shardRow('flushdb', {
     const isLazy = readMode(call, call.db);
     if (isLazy === undefined) return;
     for (const keyspace of call.heldKeyspaces()) empty(keyspace, call.db, isLazy);
+    forgetDictionaries(call);
     if (call.db === 0) call.control.definitions.replace([]);
     call.control.settings[Setting.flushes]!++;
     call.effects.changeDatabases(true);
@@ -58,6 +59,7 @@ export const flushall = shardRow('flushall', {
     const isLazy = readMode(call);
     if (isLazy === undefined) return;
     for (const keyspace of call.heldKeyspaces()) for (let db = 0; db < keyspace.databaseCount; db++) empty(keyspace, db, isLazy);
+    forgetDictionaries(call);
     if (assertsAll && !isLazy) for (const { arena } of call.heldKeyspaces()) arena.check();
     call.control.definitions.replace([]);
     call.control.settings[Setting.flushes]!++;
@@ -192,6 +194,15 @@ function readMode(call: Call, db?: number): boolean | undefined {
   if (call.argc === 2 && call.is(1, syncWord)) return isMuch;
   call.fail(errors.syntax);
   return undefined;
+}
+
+/** Once all keys are gone, no later value is compressed by what they have shared. */
+function forgetDictionaries(call: Call): void {
+  const held = call.heldKeyspaces();
+  for (const keyspace of held) {
+    for (let db = 0; db < keyspace.databaseCount; db++) if (keyspace.keyCount(db) > 0) return;
+  }
+  held[0]!.compressed.trainer?.dictionaries.forget();
 }
 
 function empty(keyspace: Keyspace, db: number, isLazy: boolean): void {

@@ -10,7 +10,7 @@ import { type PartSink, partsEnd, readPart } from '../../keyspace/value-parts.ts
 import { BadFormatError } from '../../persistence/rdb/bad-format.ts';
 import { RdbType } from '../../persistence/rdb/rdb-types.ts';
 import {
-  hasValidFooter, measurePayload, type PayloadSize, restorePayload, type RestoreTarget, writePayload,
+  hasValidFooter, measurePayload, passPayload, type PayloadSize, restorePayload, type RestoreTarget, writePayload,
 } from '../../persistence/rdb/value-codec.ts';
 import * as errors from '../../protocol/errors.ts';
 import { emitValueAtomically } from '../emit-entry.ts';
@@ -40,6 +40,9 @@ const newestCommonType = RdbType.streamListpacks3;
 const restoredBytesPerElement = 32;
 /** The types in which each string is one element. In the others a string may be a listpack of many. */
 const plainTypes: readonly number[] = [RdbType.string, RdbType.set, RdbType.hash, RdbType.zset2];
+/** The payload of a value that takes more memory goes into the reply in parts. */
+const wholePayloadBytesMax = 4 * 2 ** 20;
+const lineEnd = Buffer.from('\r\n');
 const noBytes: Uint8Array = new Uint8Array(0);
 
 /** The key that the RESTORE in hand makes. */
@@ -86,6 +89,7 @@ export const dump = shardRow('dump', {
   execute(call) {
     const entry = call.findForRead(1);
     if (entry === 0) return call.reply.nil();
+    if (call.keyspaceOf(1).entryBytes(entry) > wholePayloadBytesMax) return replyInParts(call, entry);
     const { bytes, length } = writePayload(call.keyspaceOf(1), entry, 'redis');
     call.reply.bulk(bytes, 0, length);
   },
@@ -93,6 +97,12 @@ export const dump = shardRow('dump', {
 
 export const restore = restoreRow('restore', '2.6.0', 'generic', []);
 export const restoreAsking = restoreRow('restore-asking', '3.0.0', 'server', ['asking']);
+
+function replyInParts(call: Call, entry: number): void {
+  const { reply } = call;
+  passPayload(call.keyspaceOf(1), entry, reply.beginBulk.bind(reply), reply.raw.bind(reply));
+  reply.raw(lineEnd, 0, lineEnd.length);
+}
 
 function restoreRow(name: string, since: string, group: string, flags: readonly FlagName[]): ShardCommand {
   return shardRow(name, {

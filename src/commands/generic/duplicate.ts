@@ -7,7 +7,6 @@ import { chargeTo } from '../../keyspace/accounts.ts';
 import {
   encodingOf, expiryOf, isBlessed, isOutside, typeOf, valueLength, valueOffset, ValueType,
 } from '../../keyspace/entry.ts';
-import { activeTimesOf, setActiveTimes } from '../../persistence/rdb/active-times.ts';
 import { dumpValue, restorePayload } from '../../persistence/rdb/value-codec.ts';
 import type { Call } from '../call/call.ts';
 import { stringUnder } from '../string/write-string.ts';
@@ -98,13 +97,10 @@ function placeCopy(call: Call, source: number, target: number, db: number): numb
   const from = call.keyspaceOf(1);
   if (from.kindOf(source).copyFrom !== undefined) return placeCollection(call, source, target, db);
   const payload = dumpValue(from, source);
-  const times = activeTimesOf(from, source);
-  const placed = restorePayload(payload, 0, payload.length, {
+  return restorePayload(payload, 0, payload.length, {
     keyspace: call.keyspaceOf(target), db, slot: call.slotOf(target), key: call.bytes, keyAt: call.offset(target),
     keyBytes: call.length(target), expiry: expiryOf(from.arena, source), old: occupant(call, target, db),
   });
-  setActiveTimes(call.keyspaceOf(target), placed, times);
-  return placed;
 }
 
 /** Places a copy of a collection, which is made block by block, so that nothing in it has to be read. */

@@ -41,8 +41,9 @@ export const copy = shardRow('copy', {
 });
 
 export const move = shardRow('move', {
-  arity: 3, flags: ['write', 'fast'], keys: 'RW access update', databases: [2], extent: Extent.all,
-  since: '1.0.0', summary: 'Moves a key to another database.', syntax: 'MOVE key db', complexity: 'O(1)',
+  arity: 3, extraWord: 'replace', flags: ['write', 'fast'], keys: 'RW access update', databases: [2],
+  extent: Extent.all,
+  since: '1.0.0', summary: 'Moves a key to another database.', syntax: 'MOVE key db [REPLACE]', complexity: 'O(1)',
   quickArgc: 0, changesOtherDatabases: true, isQuickNow: hasNoWaiters,
   execute: moveKey,
 });
@@ -117,7 +118,8 @@ function moveKey(call: Call): void {
   if (db < 0) return;
   if (db === call.db) return call.fail(errors.sameObject);
   const source = call.findForWrite(1);
-  if (source === 0 || call.peek(1, db) !== 0) {
+  const isReplacing = call.argc > 3;
+  if (source === 0 || (call.peek(1, db) !== 0 && !isReplacing)) {
     call.reply.integer(0);
     return;
   }

@@ -22,11 +22,8 @@ export class FieldOptions {
   wantsAll = false;
   /** Whether the key has to be there (true) or not to be there (false). */
   wantsKey: boolean | undefined;
-  /** Whether the other command's word in place of a time is given. Like its other words it is refused after all else. */
-  #isForeignKeepGiven = false;
   readonly #command: string;
   readonly #conflict: string;
-  readonly #hasConditions: boolean;
   readonly #options = new CommandOptions({ unknown: (call, i) => errors.unknownArgument(call.latin1(i)) });
 
   /** `step`: arguments a field; `keepWord` stands in place of a time; `conflict`: what the command says to two of them. */
@@ -34,7 +31,6 @@ export class FieldOptions {
     this.block = new FieldBlock(step, errors.invalidFieldCount);
     this.#command = command;
     this.#conflict = conflict;
-    this.#hasConditions = hasConditions;
     this.#options
       .on('fields', 0, (_, call, i) => this.block.read(call, i))
       .on('ex', 0, (_, call, i) => this.#takeTime(call, i + 1, 1000, call.countedFromMs))
@@ -44,16 +40,13 @@ export class FieldOptions {
       .on(keepWord, 0, (_, call) => {
         if (this.changesExpiry) call.fail(conflict);
         this.isKeepGiven = true;
-      })
-      .on(keepWord === 'persist' ? 'keepttl' : 'persist', 0, (_, call) => {
-        if (this.isTimeGiven || this.#isForeignKeepGiven) call.fail(conflict);
-        this.#isForeignKeepGiven = true;
-      })
+      });
+    if (!hasConditions) return;
+    this.#options
       .on('fnx', 0, (_, call) => this.#takeCondition(call, false))
-      .on('fxx', 0, (_, call) => this.#takeCondition(call, true));
-    if (hasConditions) {
-      this.#options.on('nx', 0, (_, call) => this.#takeKeyCondition(call, false)).on('xx', 0, (_, call) => this.#takeKeyCondition(call, true));
-    }
+      .on('fxx', 0, (_, call) => this.#takeCondition(call, true))
+      .on('nx', 0, (_, call) => this.#takeKeyCondition(call, false))
+      .on('xx', 0, (_, call) => this.#takeKeyCondition(call, true));
   }
 
   get changesExpiry(): boolean {
@@ -64,9 +57,7 @@ export class FieldOptions {
   read(call: Call): boolean {
     this.#forget();
     if (!this.#options.read(call, 2)) return false;
-    const isUnfit = this.#isForeignKeepGiven || (!this.#hasConditions && (this.wantsNone || this.wantsAll));
     if (this.block.first === 0) call.fail(errors.fieldsAbsent);
-    else if (isUnfit) call.fail(errors.unfitArgument);
     return !call.failed;
   }
 
@@ -78,12 +69,11 @@ export class FieldOptions {
     this.wantsNone = false;
     this.wantsAll = false;
     this.wantsKey = undefined;
-    this.#isForeignKeepGiven = false;
   }
 
   /** Takes the time in argument `i`, in units after `fromMs`. Returns `i`. */
   #takeTime(call: Call, i: number, unitMs: number, fromMs: number): number {
-    if (this.changesExpiry || this.#isForeignKeepGiven) call.fail(this.#conflict);
+    if (this.changesExpiry) call.fail(this.#conflict);
     else if (i === call.argc) call.fail(errors.expireMissing);
     else this.atMs = readFieldTime(call, i, unitMs, fromMs, this.#command);
     this.isTimeGiven = true;

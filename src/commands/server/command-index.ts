@@ -7,7 +7,7 @@ import type { CommandRow } from '../table/command.ts';
 import { keyUseOf } from '../table/key-uses.ts';
 import { findKeys, KeyList } from '../table/keys.ts';
 import { Request } from '../../protocol/request.ts';
-import { fullNames, idOf, rows, topLevelCount } from '../table/table.ts';
+import { fullNames, hasExtraWord, idOf, rows, topLevelCount } from '../table/table.ts';
 import type { FoundKey, ListedCommand, ListedCommands } from './listed-command.ts';
 
 export class CommandIndex implements ListedCommands {
@@ -38,7 +38,14 @@ export class CommandIndex implements ListedCommands {
   resolve(words: readonly Uint8Array[]): ListedCommand | undefined {
     const command = this.#byName.get(latin1(words[0]!).toLowerCase());
     if (command === undefined || command.subcommands.length === 0 || words.length === 1) return command;
-    return this.#byName.get(`${latin1(words[0]!).toLowerCase()}|${latin1(words[1]!).toLowerCase()}`);
+    // The row also has the subcommands that are not listed.
+    const name = latin1(words[1]!).toLowerCase();
+    const row = 'subcommands' in command.row ? command.row.subcommands.find((sub) => sub.name === name) : undefined;
+    return row && listed(row);
+  }
+
+  hasArity({ id, row: { arity } }: ListedCommand, words: readonly Uint8Array[]): boolean {
+    return arity > 0 ? words.length === arity || hasExtraWord(id, Request.of(id, words)) : words.length >= -arity;
   }
 
   /** Finds the keys among the words of a call. Returns undefined where the words make no sense of the command's specifications. */

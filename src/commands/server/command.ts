@@ -131,9 +131,9 @@ function replyKeys(call: DoorCall, replyKey: (reply: ReplyWriter, word: Uint8Arr
   const words = Array.from({ length: call.argc - 2 }, (_, i) => call.bytes(i + 2));
   const asked = commandIndex.resolve(words);
   if (asked === undefined) return call.fail(errors.commandInvalid);
-  const { keys: specs, arity, flags } = asked.row;
+  const { keys: specs, flags } = asked.row;
   if (specs.every((spec) => spec.flags.includes('not_key'))) return call.fail(errors.commandWithoutKeys);
-  if (arity > 0 ? words.length !== arity : words.length < -arity) return call.fail(errors.commandInvalidArity);
+  if (!commandIndex.hasArity(asked, words)) return call.fail(errors.commandInvalidArity);
   const keys = commandIndex.keysOf(asked, words) ?? [];
   if (keys.length === 0 && !flags.includes('no_mandatory_keys')) return call.fail(errors.commandInvalidArguments);
   call.reply.array(keys.length);

@@ -25,6 +25,12 @@ export const config = containerRow('config', {
       'REWRITE',
       '    Rewrite the configuration file.',
     ]),
+    doorRow('info', {
+      arity: -3, flags: ['admin', 'noscript', 'loading', 'stale'],
+      since: '9.2.0', summary: 'Tells the types of parameters, and which values they take.',
+      syntax: 'CONFIG INFO pattern [pattern ...]', complexity: perParameter(),
+      execute: describe,
+    }),
     doorRow('resetstat', {
       arity: 2, flags: ['admin', 'noscript', 'loading', 'stale'],
       since: '2.0.0', summary: 'Sets the statistics back to zero.', syntax: 'CONFIG RESETSTAT',
@@ -55,13 +61,40 @@ function perParameter(): string {
 }
 
 function get(call: DoorCall): void {
-  const patterns = Array.from({ length: call.argc - 2 }, (_, i) => wordOf(call, i + 2));
-  const found = call.server.config.configGet(patterns);
+  const found = call.server.config.configGet(patternsOf(call));
   call.reply.map(found.length);
   for (const [name, value] of found) {
     call.reply.bulkLatin1(byteText(name));
     call.reply.bulkLatin1(byteText(value));
   }
+}
+
+function describe(call: DoorCall): void {
+  const { reply } = call;
+  const found = call.server.config.configInfo(patternsOf(call));
+  reply.array(found.length);
+  for (const { name, alias, option } of found) {
+    const { kind, immutable, sensitive, isProtected, hidden } = option;
+    const flags = { immutable, sensitive, protected: isProtected, hidden, alias: alias !== undefined };
+    const fields = Object.entries({
+      name: alias ?? name,
+      type: kind.type,
+      flags: Object.entries(flags).filter(([, isSet]) => isSet).map(([flag]) => flag),
+      alias: alias === undefined ? (option.aliases[0] ?? '') : name,
+      ...(kind.type === 'enum' && { values: kind.values }),
+      ...(kind.type === 'numeric' && { range: kind.range.map(String) }),
+    });
+    reply.map(fields.length);
+    for (const [field, value] of fields) {
+      reply.bulkString(field);
+      if (typeof value !== 'string') reply.array(value.length);
+      for (const text of [value].flat()) reply.bulkString(text);
+    }
+  }
+}
+
+function patternsOf(call: DoorCall): string[] {
+  return Array.from({ length: call.argc - 2 }, (_, i) => wordOf(call, i + 2));
 }
 
 async function set(call: DoorCall): Promise<void> {

@@ -24,6 +24,8 @@ export interface ListedCommands {
   find(name: string): ListedCommand | undefined;
   /** Finds the command that these words would execute. */
   resolve(words: readonly Uint8Array[]): ListedCommand | undefined;
+  /** Whether a call has as many words as its command takes. */
+  hasArity(command: ListedCommand, words: readonly Uint8Array[]): boolean;
   /** Finds the keys among the words of a call. Returns undefined where the words make no sense of the command's specifications. */
   keysOf(command: ListedCommand, words: readonly Uint8Array[]): FoundKey[] | undefined;
 }

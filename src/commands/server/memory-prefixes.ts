@@ -40,6 +40,7 @@ export const memoryPrefixes = doorRow('prefixes', {
       match: asked.match,
       idleSeconds: asked.idleSeconds,
       visibleIn: (db) => (db === (asked.db ?? db) ? access.keyPatternsOf(session, call.id, 'read', db) : []),
+      isRestricted: session.who.account.isRestricted,
       isWanted: () => !session.connection.isClosed,
     });
     call.reply.bulkLatin1(JSON.stringify(report));

@@ -36,12 +36,11 @@ export const memory = containerRow('memory', {
       execute: replyAllocators,
     }),
     memoryPrefixes,
-    // The shards give free pages back to the system by themselves, within seconds.
     doorRow('purge', {
       arity: 2, flags: [],
       since: '4.0.0', summary: 'Asks the allocator to give memory back.', syntax: 'MEMORY PURGE', complexity: couldBeSlow,
       tips: ['request_policy:all_shards', 'response_policy:all_succeeded'],
-      execute: ({ reply }) => reply.ok(),
+      execute: purge,
     }),
     doorRow('stats', {
       arity: 2, flags: [],
@@ -52,6 +51,11 @@ export const memory = containerRow('memory', {
     memoryUsage,
   ],
 });
+
+function purge({ server, reply, mayTakeTime }: DoorCall): Promise<void> | void {
+  const given = server.threads.giveBack();
+  return mayTakeTime ? given.then(() => reply.ok()) : reply.ok();
+}
 
 function replyAllocators({ server, reply }: DoorCall): void {
   const lines = server.pool.keyspaces.map(({ shard, arena }) => {

@@ -4,7 +4,7 @@ import type { DoorCall } from '../call/door-call.ts';
 import { isLocal } from '../call/is-local.ts';
 import type { FlagName } from '../table/command.ts';
 import { replyModules } from './built-in-modules.ts';
-import { containerRow, doorRow, helpRow } from './family.ts';
+import { anyDoorRow, containerRow, doorRow, helpRow } from './family.ts';
 
 const change: readonly FlagName[] = ['admin', 'noscript', 'no_async_loading'];
 
@@ -12,8 +12,8 @@ export const module = containerRow('module', {
   since: '4.0.0', summary: 'Holds the commands about modules.', syntax: 'MODULE', complexity: 'Depends on subcommand.',
   subcommands: [
     helpRow('MODULE', '5.0.0', ['LIST', '    Return a list of loaded modules.']),
-    doorRow('list', {
-      arity: 2, flags: ['admin', 'noscript'],
+    anyDoorRow('list', {
+      arity: 2, flags: ['admin', 'noscript'], needsOnlySession: true,
       since: '4.0.0', summary: 'Lists the modules that are loaded.', syntax: 'MODULE LIST',
       complexity: 'O(N) where N is the number of loaded modules.',
       tips: ['nondeterministic_output_order'],

@@ -29,7 +29,7 @@ export const bgsave = doorRow('bgsave', {
     const { saves } = call.server.persistence;
     if (call.argc > 2 || (call.argc === 2 && call.latin1(1).toLowerCase() !== scheduleWord)) return call.fail(errors.syntax);
     if (saves.isRunning) return call.fail(persistenceErrors.saving);
-    saves.save().catch(() => undefined);
+    saves.save(false).catch(() => undefined);
     // What the client writes from here on is not in the snapshot.
     await saves.begun;
     return call.reply.simple('Background saving started');

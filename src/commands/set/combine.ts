@@ -4,6 +4,7 @@
  */
 import { KeyEvent } from '../../effects/key-events.ts';
 import { changeMark } from '../../keyspace/change-mark.ts';
+import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Sets } from '../../keyspace/sets/sets.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { Call } from '../call/call.ts';
@@ -31,6 +32,7 @@ const cardOptions = new CommandOptions<CardRequest>().on('limit', 1, takeLimit);
 const approximateOptions = new CommandOptions<CardRequest>().on('limit', 1, takeLimit).on('approx', 0, () => {});
 /** With more sets it is quicker to build the result than to look each member up in the others. */
 const searchedSetsMax = 4;
+const firstCountedKey = 2;
 const manyTimesMany = 'O(N*M) with N members of the smallest set and M sets';
 const allMembers = 'O(N) with N members of all sets together';
 
@@ -60,14 +62,15 @@ export const sdiffstore = storeRow(
 );
 
 export const sintercard = cardRow(
-  'sintercard', { since: '7.0.0', summary: 'Counts what all of some sets have.', complexity: manyTimesMany }, common,
+  'sintercard', { since: '7.0.0', summary: 'Counts what all of some sets have.', complexity: manyTimesMany },
+  (_, operands) => countWalked(operands, common),
 );
 export const sunioncard = cardRow(
-  'sunioncard', { since: '8.10.0', summary: 'Counts what any of some sets has.', complexity: allMembers }, ofAny, true,
+  'sunioncard', { since: '8.10.0', summary: 'Counts what any of some sets has.', complexity: allMembers }, countAny, true,
 );
 export const sdiffcard = cardRow(
   'sdiffcard', { since: '8.10.0', summary: 'Counts what a set has and none of some others.', complexity: allMembers },
-  onlyInFirst,
+  countDifference,
 );
 
 function readRow(name: string, summary: string, complexity: string, execute: (call: Call) => void): ShardCommand {
@@ -91,7 +94,8 @@ function storeRow(name: string, summary: string, complexity: string, event: KeyE
 }
 
 function cardRow(
-  name: string, text: Pick<CommandText, 'since' | 'summary' | 'complexity'>, walk: Walk, mayApproximate = false,
+  name: string, text: Pick<CommandText, 'since' | 'summary' | 'complexity'>, count: (call: Call, operands: Operand[]) => number,
+  mayApproximate = false,
 ): ShardCommand {
   return shardRow(name, {
     arity: -3, flags: ['readonly', 'movablekeys'], keys: countedKeys('RO access'), extent: Extent.all,
@@ -101,8 +105,8 @@ function cardRow(
       if (end === undefined) return;
       inHand.limit = 0;
       if (!(mayApproximate ? approximateOptions : cardOptions).read(call, end, inHand)) return;
-      const operands = readOperands(call, 2, end);
-      if (operands !== undefined) call.reply.integer(countUpTo(inHand.limit, operands, walk));
+      const operands = readOperands(call, firstCountedKey, end);
+      if (operands !== undefined) call.reply.integer(count(call, operands));
     },
   });
 }
@@ -120,12 +124,38 @@ function takeLimit(request: CardRequest, call: Call, i: number): void {
   if (!(request.limit >= 0)) call.fail(errors.limitNegative);
 }
 
-/** A limit of 0 is none. */
-function countUpTo(limit: number, operands: Operand[], walk: Walk): number {
+function countWalked(operands: Operand[], walk: Walk): number {
   let count = 0;
   walk.begin(operands);
-  while (walk.next(operands) !== undefined) if (++count === limit) break;
+  while (walk.next(operands) !== undefined) if (++count === inHand.limit) break;
   return count;
+}
+
+function countAny(call: Call, operands: Operand[]): number {
+  return operands.length <= searchedSetsMax ? countWalked(operands, ofAny) : countBuilt(call, operands, fillUpToLimit);
+}
+
+function countDifference(call: Call, operands: Operand[]): number {
+  if (operands.length <= searchedSetsMax || isFirstSmall(operands)) return countWalked(operands, onlyInFirst);
+  return countBuilt(call, operands, fillWithDifference);
+}
+
+/** Counts a result that is built beside the data set, in the shard of the first key. */
+function countBuilt(call: Call, operands: Operand[], fill: Fill): number {
+  const keyspace = call.keyspaceOf(firstCountedKey);
+  let result = 0;
+  try {
+    result = makeSet(call, 0, fill, operands, firstCountedKey);
+    return Math.min(keyspace.sets.length(result), inHand.limit || Infinity);
+  } finally {
+    dropResult(keyspace, result);
+  }
+}
+
+/** Frees a result that was no key, if it has been made. */
+function dropResult(keyspace: Keyspace, result: number): void {
+  if (result !== 0) keyspace.discard(result);
+  changeMark.isSet = false;
 }
 
 function replyResult(call: Call, walk: Walk, fill: Fill): void {
@@ -155,9 +185,7 @@ function replyBuilt(call: Call, operands: Operand[], fill: Fill): void {
     call.reply.set(keyspace.sets.length(result));
     replyAll(call, keyspace.sets, result);
   } finally {
-    if (result !== 0) keyspace.discard(result);
-    // The result was no key.
-    changeMark.isSet = false;
+    dropResult(keyspace, result);
   }
 }
 
@@ -170,6 +198,18 @@ function fillWithAny(operands: Operand[], sets: Sets, entry: number): void {
   for (const { size } of operands) most = Math.max(most, size);
   sets.begin(entry, most);
   for (const operand of operands) addAll(operand, sets, entry);
+}
+
+function fillUpToLimit(operands: Operand[], sets: Sets, entry: number): void {
+  if (inHand.limit === 0) return fillWithAny(operands, sets, entry);
+  sets.begin(entry, 0);
+  for (const operand of operands) {
+    beginMembers(operand);
+    for (let member = nextMember(operand); member !== undefined; member = nextMember(operand)) {
+      sets.add(entry, member, false);
+      if (sets.length(entry) === inHand.limit) return;
+    }
+  }
 }
 
 function fillWithDifference(operands: Operand[], sets: Sets, entry: number): void {

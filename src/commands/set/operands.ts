@@ -36,6 +36,8 @@ const kept = new KeptInputs(() => new Operand());
 const cursor = new SetCursor();
 /** The index of the operand that a union has come to. */
 const union = { at: 0 };
+/** The operands of a difference from this index on are empty. */
+const difference = { end: 0 };
 
 /** Finds the sets of the key arguments from `first` to before `end`. Returns undefined after WRONGTYPE. */
 export function readOperands(call: Call, first: number, end: number): Operand[] | undefined {
@@ -98,11 +100,12 @@ export const ofAny: Walk = {
 export const onlyInFirst: Walk = {
   begin(operands) {
     sortBySize(operands, 1, -1);
+    for (difference.end = operands.length; difference.end > 1 && operands[difference.end - 1]!.size === 0;) difference.end--;
     beginMembers(operands[0]!);
   },
   next(operands) {
     let member = nextMember(operands[0]!);
-    while (member !== undefined && isInAny(operands, 1, operands.length, member)) member = nextMember(operands[0]!);
+    while (member !== undefined && isInAny(operands, 1, difference.end, member)) member = nextMember(operands[0]!);
     return member;
   },
 };

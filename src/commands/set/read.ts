@@ -29,11 +29,12 @@ export const scard = shardRow('scard', {
 });
 
 export const sismember = shardRow('sismember', {
-  arity: 3, flags: ['readonly', 'fast'], keys: 'RO',
-  since: '1.0.0', summary: 'Tells whether a set has a member.', syntax: 'SISMEMBER key member',
+  arity: 3, extraWord: 'xx', flags: ['readonly', 'fast'], keys: 'RO',
+  since: '1.0.0', summary: 'Tells whether a set has a member.', syntax: 'SISMEMBER key member [XX]',
   execute(call) {
     const entry = findCollection(call, 1, ValueType.set);
-    if (entry !== wrongTypeEntry) replyPresence(call, entry, 2);
+    if (entry === 0 && call.argc > 3) call.reply.integer(-1);
+    else if (entry !== wrongTypeEntry) replyPresence(call, entry, 2);
   },
 });
 

@@ -17,13 +17,13 @@ const membersPerEffect = 1024;
 const cursor = new SetCursor();
 
 /**
- * Returns the entry of a set that is in no table yet. Its name is the first `keyBytes` of argument 1. If `fill` throws,
- * the entry is freed.
+ * Returns the entry of a set that is in no table yet. Its name is the first `keyBytes` of argument `key`. If `fill`
+ * throws, the entry is freed.
  */
-export function makeSet(call: Call, keyBytes: number, fill: Fill, operands: Operand[]): number {
-  const keyspace = call.keyspaceOf(1);
+export function makeSet(call: Call, keyBytes: number, fill: Fill, operands: Operand[], key = 1): number {
+  const keyspace = call.keyspaceOf(key);
   const { sets } = keyspace;
-  const fresh = keyspace.prepare(call.bytes, call.offset(1), keyBytes, ValueType.set, 'none');
+  const fresh = keyspace.prepare(call.bytes, call.offset(key), keyBytes, ValueType.set, 'none');
   try {
     sets.beginBatch(fresh, totalSize(operands));
     try {

@@ -3,7 +3,7 @@
  * values, answered or stored as a list. Everything is read into memory of our own first: looking up keys
  * may remove expired ones.
  */
-import { parseDecimal } from '../../base/parse-double.ts';
+import { parseDouble } from '../../base/parse-double.ts';
 import { ByteStrings } from '../../structures/byte-strings.ts';
 import { type Compare, DistributionSort } from '../../structures/distribution-sort.ts';
 import { typeOf, ValueType } from '../../keyspace/entry.ts';
@@ -157,10 +157,10 @@ function byNumber(call: Call, by: SortRequest['by']): Compare | undefined {
   let areNumbers = true;
   for (let i = 0; i < elements.length; i++) {
     if (by === undefined) {
-      keys[i] = parseDecimal(elements.bytes, elements.offsetOf(i), elements.lengthOf(i));
+      keys[i] = parseDouble(elements.bytes, elements.offsetOf(i), elements.lengthOf(i));
     } else {
       values.clear();
-      keys[i] = lookUp(call, by, elements, i, values) ? parseDecimal(values.bytes, 0, values.lengthOf(0)) : 0;
+      keys[i] = lookUp(call, by, elements, i, values) ? parseDouble(values.bytes, 0, values.lengthOf(0)) : 0;
     }
     if (Number.isNaN(keys[i])) areNumbers = false;
   }

@@ -2,7 +2,8 @@
  * The bounds of ranges in arguments: by rank, by score and by member. They are read first, and later, when
  * the sorted set is known, they become ranks: the range is [from, to).
  */
-import { parseDecimal } from '../../base/parse-double.ts';
+import { formatDouble } from '../../base/format-double.ts';
+import { parseLenient, parseShort } from '../../base/parse-double.ts';
 import type { SortedSets } from '../../keyspace/sorted-sets/sorted-sets.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { Call } from '../call/call.ts';
@@ -59,6 +60,18 @@ export class Bounds {
     return this.from < this.to;
   }
 
+  /** Whether a bound is a score in a form that Valkey may refuse, such as a hexadecimal or an empty one. */
+  hasUnusualScore(call: Call): boolean {
+    if (this.#kind !== 'score') return false;
+    const min = scoreOf(call, this.#minAt, this.#minLimit, parseShort);
+    return Number.isNaN(min) || Number.isNaN(scoreOf(call, this.#maxAt, this.#maxLimit, parseShort));
+  }
+
+  /** Returns both bounds of a range of scores, with decimal numbers. */
+  decimalScores(): [string, string] {
+    return [scoreText(this.#min, this.#minLimit), scoreText(this.#max, this.#maxLimit)];
+  }
+
   /** The rank at which the range begins or, for `isMax`, ends. */
   #rankOfMember(call: Call, sortedSets: SortedSets, entry: number, isMax: boolean): number {
     const i = isMax ? this.#maxAt : this.#minAt;
@@ -108,9 +121,13 @@ function scoreLimit(call: Call, i: number): Limit {
   return call.length(i) > 0 && call.bytes[call.offset(i)] === openParenthesis ? Limit.excluding : Limit.including;
 }
 
-function scoreOf(call: Call, i: number, limit: Limit): number {
+function scoreText(score: number, limit: Limit): string {
+  return (limit === Limit.excluding ? '(' : '') + formatDouble(score);
+}
+
+function scoreOf(call: Call, i: number, limit: Limit, parse = parseLenient): number {
   const skipped = limit === Limit.excluding ? 1 : 0;
-  return parseDecimal(call.bytes, call.offset(i) + skipped, call.length(i) - skipped);
+  return parse(call.bytes, call.offset(i) + skipped, call.length(i) - skipped);
 }
 
 /** Reads a bound of members. Returns undefined for what is none. As in Redis, + and - may be followed by a NUL and more. */

@@ -4,10 +4,14 @@
  */
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { sortBySize, totalSize } from '../call/inputs.ts';
-import type { MadeMembers } from './made-members.ts';
+import { MadeMembers } from './made-members.ts';
 import type { Operand, ScoredMember } from './operand.ts';
 
 export type Aggregate = 'sum' | 'min' | 'max' | 'count';
+
+/** So many look-ups take about as long as putting a member into an index. */
+const lookUpsPerMember = 4;
+const met = new MadeMembers();
 
 export function unite(operands: Operand[], aggregate: Aggregate, keyspace: Keyspace, made: MadeMembers): void {
   sortBySize(operands, 0, 1);
@@ -48,10 +52,26 @@ export function countCommon(operands: Operand[], limit: number): number {
 }
 
 /** Makes what only the first operand has. */
-export function subtract(operands: readonly Operand[], made: MadeMembers): void {
+export function subtract(operands: readonly Operand[], keyspace: Keyspace, made: MadeMembers): void {
   const first = operands[0]!;
+  if (first.size * (operands.length - 1) > lookUpsPerMember * totalSize(operands)) return subtractUnion(operands, keyspace, made);
   for (let member = first.first(); member !== undefined; member = first.next()) {
     if (othersAgree(operands, member, false)) made.add(member, member.score);
+  }
+}
+
+/** The same, by one index of all others, instead of a look into each. */
+function subtractUnion(operands: readonly Operand[], keyspace: Keyspace, made: MadeMembers): void {
+  try {
+    met.beginIndex(totalSize(operands));
+    for (let i = operands.length - 1; i >= 0; i--) {
+      const operand = operands[i]!;
+      for (let member = operand.first(); member !== undefined; member = operand.next()) {
+        if (met.findOrAdd(keyspace, member, 0) < 0 && i === 0) made.add(member, member.score);
+      }
+    }
+  } finally {
+    met.clear();
   }
 }
 

@@ -107,7 +107,7 @@ function combine(call: Call, countAt: number, name: string, combining: Combining
   try {
     if (operation === 'union') unite(operands, aggregate, call.keyspaceOf(countAt + 1), made);
     else if (operation === 'inter') intersect(operands, aggregate, made);
-    else subtract(operands, made);
+    else subtract(operands, call.keyspaceOf(countAt + 1), made);
     made.sort();
     if (form === 'store') return storeDraft(call, events[operation], makeDraft(call, 1, fill));
     beginMembers(call, made.count, hasScores);

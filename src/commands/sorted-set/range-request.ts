@@ -20,6 +20,8 @@ export class RangeRequest {
   kind: RangeKind | undefined;
   isReverse = false;
   hasScores = false;
+  /** Whether a missing key is answered with nil (XX). */
+  needsKey = false;
   offset = 0;
   count = all;
 
@@ -28,6 +30,7 @@ export class RangeRequest {
     this.kind = form.kind;
     this.isReverse = form.isReverse ?? false;
     this.hasScores = false;
+    this.needsKey = false;
     this.offset = 0;
     this.count = all;
     return form.options.read(call, first + 2, this) && this.#readBounds(call, first, this.kind ?? 'rank');
@@ -55,9 +58,9 @@ export class RangeRequest {
 
 /** The form of ZRANGESTORE, and that of ZRANGE. */
 export const storedRange: RangeForm = { options: newerOptions() };
-export const repliedRange: RangeForm = { options: newerOptions().on('withscores', 0, takeScores) };
+export const repliedRange: RangeForm = { options: withReplyOptions(newerOptions()) };
 
-const olderOptions = new CommandOptions<RangeRequest>().on('limit', 2, takeLimit).on('withscores', 0, takeScores);
+const olderOptions = withReplyOptions(new CommandOptions<RangeRequest>().on('limit', 2, takeLimit));
 
 /** Returns the form of a command whose name says what ZRANGE is told by its options. */
 export function olderRange(kind: RangeKind, isReverse: boolean): RangeForm {
@@ -75,8 +78,10 @@ function newerOptions(): CommandOptions<RangeRequest> {
     .on('byscore', 0, (request, call) => takeKind(request, call, 'score'));
 }
 
-function takeScores(request: RangeRequest): void {
-  request.hasScores = true;
+function withReplyOptions(options: CommandOptions<RangeRequest>): CommandOptions<RangeRequest> {
+  return options
+    .on('withscores', 0, (request) => { request.hasScores = true; })
+    .on('xx', 0, (request) => { request.needsKey = true; });
 }
 
 function takeLimit(request: RangeRequest, call: Call, i: number): void {

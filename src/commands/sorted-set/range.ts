@@ -42,7 +42,7 @@ export const zlexcount = countRow('zlexcount', '2.8.9', 'Counts the members of a
 function rangeRow(name: string, since: string, summary: string, syntax: string, form: RangeForm): ShardCommand {
   return shardRow(name, {
     arity: -4, flags: ['readonly'], keys: 'RO access',
-    since, summary, syntax, complexity,
+    since, summary, syntax: `${syntax} [XX]`, complexity,
     extent: form.kind === undefined || form.kind === 'rank' ? Extent.range : Extent.value,
     execute: (call) => replyRange(call, form, inHand),
   });
@@ -60,6 +60,7 @@ function replyRange(call: Call, form: RangeForm, request: RangeRequest): void {
   if (!request.read(call, 2, form)) return;
   const entry = findCollection(call, 1, ValueType.zset);
   if (entry === wrongTypeEntry) return;
+  if (entry === 0 && request.needsKey) return call.reply.nilArray();
   const count = entry === 0 ? 0 : request.find(call, call.keyspaceOf(1).sortedSets, entry);
   const { bounds, isReverse, hasScores, offset } = request;
   beginMembers(call, count, hasScores);

@@ -1,8 +1,8 @@
-/** ZREM and the removals of ranges. All of them are their own effects. */
+/** ZREM and the removals of ranges. All of them are their own effects, with decimal scores. */
 import { KeyEvent } from '../../effects/key-events.ts';
 import { ValueType } from '../../keyspace/entry.ts';
 import type { Call } from '../call/call.ts';
-import { logVerbatim, removeEmptied } from '../log-change.ts';
+import { beginEffect, logVerbatim, noteChange, removeEmptied } from '../log-change.ts';
 import type { ShardCommand } from '../table/command.ts';
 import { findCollectionForWrite, wrongTypeEntry } from '../call/collection.ts';
 import { Extent } from '../call/extent-kinds.ts';
@@ -46,7 +46,8 @@ function removalRow(name: Removal, since: string, summary: string, range: string
 
 function removeMembers(call: Call, entry: number): number {
   const count = inBatch(call, entry, call.argc - 2, removeEach);
-  settle(call, entry, count, KeyEvent.zrem);
+  if (count > 0) logVerbatim(call, 'ZREM', KeyEvent.zrem);
+  settle(call, entry, count);
   return count;
 }
 
@@ -62,14 +63,23 @@ function removeRange(call: Call, entry: number, bounds: Bounds, event: KeyEvent)
   if (!bounds.find(call, sortedSets, entry)) return 0;
   const count = bounds.to - bounds.from;
   sortedSets.removeRange(entry, bounds.from, count);
-  settle(call, entry, count, event);
+  if (call.effects.enabled) logRange(call, bounds, event);
+  settle(call, entry, count);
   return count;
 }
 
-/** Leaves the effect of a removal, whose event has the command's name, and removes the key if it is empty. */
-function settle(call: Call, entry: number, count: number, event: KeyEvent): void {
+/** Leaves the effect of a removal, whose event has the command's name. */
+function logRange(call: Call, bounds: Bounds, event: KeyEvent): void {
+  const name = event.name.toUpperCase();
+  if (!bounds.hasUnusualScore(call)) return logVerbatim(call, name, event);
+  noteChange(call, 1, event);
+  beginEffect(call, 1, name, 3);
+  for (const score of bounds.decimalScores()) call.effects.text(score);
+}
+
+/** Counts the changes, and removes the key if it is empty. */
+function settle(call: Call, entry: number, count: number): void {
   if (count === 0) return;
-  if (call.effects.enabled) logVerbatim(call, event.name.toUpperCase(), event);
   call.changes += count;
   removeEmptied(call, 1, entry);
 }

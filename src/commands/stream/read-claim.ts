@@ -33,7 +33,7 @@ export function claimForReading(call: Call, found: FoundGroup, names: GroupNames
   const { i32 } = arena;
   id.load(i32, pending * 2);
   streams.readCursor.seek(found.head, id);
-  replyEntry(call.reply, arena, streams.readCursor.entry, 2);
+  replyEntry(call.reply, streams.readCursor.entry, 2);
   call.reply.integer(consumerOf(arena, pending) === 0 ? -1 : call.nowMs - deliveredAt(call, names.keyAt, pending));
   call.reply.integer64(readLong64(i32, pending * 2 + PendingWord.deliveries));
   streams.groups.assign(found.group, pending, consumer);
@@ -49,7 +49,7 @@ export function pendingReplyBytes(call: Call, found: FoundGroup, keyAt: number, 
   const { streams, arena } = call.keyspaceOf(keyAt);
   id.load(arena.i32, pending * 2);
   if (!streams.readCursor.seek(found.head, id) || streams.readCursor.entry.id.compare(id) !== 0) return ID_TEXT_BYTES;
-  return entryReplyBytes(arena, streams.readCursor.entry);
+  return entryReplyBytes(streams.readCursor.entry);
 }
 
 /** Answers for a new entry, in a reply with claimed ones, that it was not idle and never delivered. */

@@ -25,14 +25,15 @@ export function replyIdAt(reply: ReplyWriter, { i32 }: Arena, at: number): void 
 }
 
 /** Answers with an entry: its id, and an array of its fields and values. `more` elements are to follow. */
-export function replyEntry(reply: ReplyWriter, { u8 }: Arena, entry: StreamEntry, more = 0): void {
+export function replyEntry(reply: ReplyWriter, entry: StreamEntry, more = 0): void {
   reply.array(2 + more);
   replyId(reply, entry.id);
-  replyFields(reply, u8, entry);
+  replyFields(reply, entry);
 }
 
 /** Returns the bytes of an entry in a reply: its id, fields and values with what frames them. */
-export function entryReplyBytes({ u8 }: Arena, entry: StreamEntry): number {
+export function entryReplyBytes(entry: StreamEntry): number {
+  const { u8 } = entry;
   let bytes = FRAME_BYTES * 3 + entry.id.writeText(text, 0);
   let field = entry.base + entry.masterFieldsPosition;
   let data = entry.base + entry.dataPosition;
@@ -48,9 +49,9 @@ export function entryReplyBytes({ u8 }: Arena, entry: StreamEntry): number {
 }
 
 /** Returns `entryReplyBytes` of the cursor's next entry, or of the present one where it is the first that is asked for. */
-export function nextEntryReplyBytes(arena: Arena, cursor: StreamCursor, i: number): number {
+export function nextEntryReplyBytes(cursor: StreamCursor, i: number): number {
   if (i > 0) cursor.next();
-  return entryReplyBytes(arena, cursor.entry);
+  return entryReplyBytes(cursor.entry);
 }
 
 function elementReplyBytes(u8: Uint8Array, at: number): number {
@@ -59,8 +60,8 @@ function elementReplyBytes(u8: Uint8Array, at: number): number {
 }
 
 /** Answers with an array of an entry's fields and values in turns. */
-function replyFields(reply: ReplyWriter, u8: Uint8Array, entry: StreamEntry): void {
-  const { base, fieldCount, hasSameFields } = entry;
+function replyFields(reply: ReplyWriter, entry: StreamEntry): void {
+  const { u8, base, fieldCount, hasSameFields } = entry;
   reply.array(fieldCount * 2);
   let field = base + entry.masterFieldsPosition;
   let data = base + entry.dataPosition;
@@ -78,9 +79,9 @@ function replyFields(reply: ReplyWriter, u8: Uint8Array, entry: StreamEntry): vo
 }
 
 /** Answers with `count` entries from the cursor's on, all of which there are. */
-export function replyEntries(reply: ReplyWriter, arena: Arena, cursor: StreamCursor, count: number): void {
+export function replyEntries(reply: ReplyWriter, cursor: StreamCursor, count: number): void {
   for (let left = count; left > 0; left--) {
-    replyEntry(reply, arena, cursor.entry);
+    replyEntry(reply, cursor.entry);
     if (left > 1) cursor.next();
   }
 }

@@ -2,7 +2,7 @@
 import { KeyEvent } from '../../effects/key-events.ts';
 import { ValueType } from '../../keyspace/entry.ts';
 import { HeadWord } from '../../keyspace/streams/stream-head.ts';
-import { trimStream } from '../../keyspace/streams/stream-trim.ts';
+import { assureRoomToTrim, trimStream } from '../../keyspace/streams/stream-trim.ts';
 import { ENTRY_BYTES_MAX, type Streams } from '../../keyspace/streams/streams.ts';
 import * as errors from '../../protocol/errors.ts';
 import * as streamErrors from '../../protocol/stream-errors.ts';
@@ -60,6 +60,7 @@ function append(call: Call, added: AddRequest): void {
   if (!chooseId(call, added, streams, found)) return;
   const argumentBytes = fieldBytes(call, added.idAt + 1);
   if (argumentBytes > ENTRY_BYTES_MAX) return call.fail(streamErrors.streamEntryTooLarge);
+  if (found !== 0 && trim.thresholdAt !== 0) assureRoomToTrim(streams, streams.headOf(found), trim.trimming);
   const head = streams.headOf(found === 0 ? createWithEntry(call, added, argumentBytes) : found);
   if (found !== 0) add(call, added, streams, head, argumentBytes);
   const removed = trim.thresholdAt === 0 ? 0 : trimStream(streams, head, trim.trimming);

@@ -174,7 +174,7 @@ export function replyClaimed(call: Call, found: FoundGroup, streams: Streams, is
       replyId(call.reply, id);
     } else {
       streams.readCursor.seek(found.head, id);
-      replyEntry(call.reply, streams.arena, streams.readCursor.entry);
+      replyEntry(call.reply, streams.readCursor.entry);
     }
   }
 }

@@ -55,6 +55,7 @@ export const xdel = shardRow('xdel', {
 });
 
 function deleteAll(call: Call, streams: Streams, head: number): number {
+  streams.assureRoomToRemove(head, call.argc);
   let removed = 0;
   for (let i = 2; i < call.argc; i++) {
     parseId(call, i, id);

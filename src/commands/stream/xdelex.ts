@@ -73,6 +73,7 @@ function acknowledgeAndRemove(call: Call, { head, group }: FoundGroup, reference
 
 /** Answers with the fate of each id. Returns whether any was found. */
 function removeEach(call: Call, { idsAt, idsEnd }: IdBlock, references: References, removeOne: typeof remove): boolean {
+  call.keyspaceOf(1).streams.assureRoomToRemove(found.head, idsEnd - idsAt);
   let hasFound = false;
   call.reply.array(idsEnd - idsAt);
   for (let i = idsAt; i < idsEnd; i++) {

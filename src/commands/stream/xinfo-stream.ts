@@ -51,10 +51,10 @@ function replyShort(call: Call, streams: Streams, head: number): void {
   const cursor = streams.readCursor;
   reply.bulkLatin1('first-entry');
   first.setZero();
-  if (cursor.seek(head, first)) replyEntry(reply, streams.arena, cursor.entry);
+  if (cursor.seek(head, first)) replyEntry(reply, cursor.entry);
   else reply.nil();
   reply.bulkLatin1('last-entry');
-  if (cursor.seekBack(head, last)) replyEntry(reply, streams.arena, cursor.entry);
+  if (cursor.seekBack(head, last)) replyEntry(reply, cursor.entry);
   else reply.nil();
 }
 
@@ -112,7 +112,7 @@ function replyFull(call: Call, streams: Streams, head: number, limit: number): v
   reply.array(count);
   first.setZero();
   streams.readCursor.seek(head, first);
-  replyEntries(reply, streams.arena, streams.readCursor, count);
+  replyEntries(reply, streams.readCursor, count);
   reply.bulkLatin1('groups');
   reply.array(streams.groups.count(head));
   const cursor = streams.groupWalk;
@@ -121,22 +121,20 @@ function replyFull(call: Call, streams: Streams, head: number, limit: number): v
 
 function replyGroup({ reply }: Call, streams: Streams, head: number, group: number, limit: number): void {
   const { groups, arena } = streams;
-  const unowned = arena.i32[group * 2 + GroupWord.unowned]!;
-  reply.map(unowned === 0 ? 7 : 8);
+  reply.map(8);
   reply.bulkLatin1('name');
   reply.bulk(arena.u8, group * 8 + GROUP_BYTES, arena.i32[group * 2]!);
   replyProgress(reply, arena, head, group);
   reply.bulkLatin1('pel-count');
   reply.integer(groups.pendingCount(group));
+  reply.bulkLatin1('nacked-count');
+  reply.integer(arena.i32[group * 2 + GroupWord.unowned]!);
   reply.bulkLatin1('pending');
   replyPending(reply, streams, group, limit);
   reply.bulkLatin1('consumers');
   reply.array(groups.consumerCount(group));
   const cursor = streams.consumerWalk;
   for (let on = groups.firstConsumer(group, cursor); on; on = cursor.next()) replyConsumer(reply, streams, cursor.ref, limit);
-  if (unowned === 0) return;
-  reply.bulkLatin1('nacked-count');
-  reply.integer(unowned);
 }
 
 function replyPending(reply: Call['reply'], streams: Streams, group: number, limit: number): void {

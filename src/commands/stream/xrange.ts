@@ -53,7 +53,7 @@ function rangeRow(name: string, summary: string, syntax: string, isReverse: bool
 }
 
 function replyRange(call: Call, entry: number, { start, end }: IdRange, limit: number, isReverse: boolean): void {
-  const { arena, streams } = call.keyspaceOf(1);
+  const { streams } = call.keyspaceOf(1);
   const head = streams.headOf(entry);
   const count = streams.countRange(head, start, end, limit);
   call.reply.array(count);
@@ -61,12 +61,12 @@ function replyRange(call: Call, entry: number, { start, end }: IdRange, limit: n
   const cursor = streams.readCursor;
   if (!isReverse) {
     cursor.seek(head, start);
-    replyEntries(call.reply, arena, cursor, count);
+    replyEntries(call.reply, cursor, count);
     return;
   }
   cursor.seekBack(head, end);
   for (let left = count; left > 0; left--) {
-    replyEntry(call.reply, arena, cursor.entry);
+    replyEntry(call.reply, cursor.entry);
     if (left > 1) cursor.prev();
   }
 }

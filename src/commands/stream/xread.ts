@@ -86,14 +86,16 @@ function prepare(call: Call, i: number, { options, after, counts }: StreamRead):
 function measure(call: Call, i: number, isFirst: boolean, { options, after, counts }: StreamRead): number {
   if (counts[i] === 0) return 0;
   const keyAt = options.keysAt + i;
-  const { arena, streams } = call.keyspaceOf(keyAt);
+  const { streams } = call.keyspaceOf(keyAt);
   const head = streams.headOf(call.peek(keyAt));
   start.copy(after[i]!);
   start.increment();
   const count = streams.countRange(head, start, end, options.limit);
   const cursor = streams.readCursor;
   if (options.countsBytes) cursor.seek(head, start);
-  counts[i] = options.countsBytes ? options.admitBytes(count, isFirst, (at) => nextEntryReplyBytes(arena, cursor, at)) : options.admit(count);
+  counts[i] = options.countsBytes
+    ? options.admitBytes(count, isFirst, (at) => nextEntryReplyBytes(cursor, at))
+    : options.admit(count);
   return counts[i]!;
 }
 
@@ -124,7 +126,7 @@ function hasMore(call: Call, keyAt: number, entry: number, id: StreamId): boolea
 
 function serve(call: Call, i: number, { options, after, counts }: StreamRead): void {
   const keyAt = options.keysAt + i;
-  const { arena, streams } = call.keyspaceOf(keyAt);
+  const { streams } = call.keyspaceOf(keyAt);
   const head = streams.headOf(call.peek(keyAt));
   start.copy(after[i]!);
   start.increment();
@@ -132,5 +134,5 @@ function serve(call: Call, i: number, { options, after, counts }: StreamRead): v
   call.reply.bulk(call.bytes, call.offset(keyAt), call.length(keyAt));
   call.reply.array(counts[i]!);
   streams.readCursor.seek(head, start);
-  replyEntries(call.reply, arena, streams.readCursor, counts[i]!);
+  replyEntries(call.reply, streams.readCursor, counts[i]!);
 }

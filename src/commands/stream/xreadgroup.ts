@@ -5,7 +5,6 @@ import { countRead } from '../../keyspace/streams/lag.ts';
 import { consumerSeen, markActive } from '../../keyspace/streams/consumer-times.ts';
 import { lengthOf } from '../../keyspace/streams/stream-head.ts';
 import type { StreamCursor } from '../../keyspace/streams/stream-cursor.ts';
-import type { Arena } from '../../memory/arena.ts';
 import * as streamErrors from '../../protocol/stream-errors.ts';
 import { StreamId } from '../../structures/stream-id.ts';
 import { TreeCursor } from '../../structures/tree-cursor.ts';
@@ -188,7 +187,7 @@ function serveNew(call: Call, read: GroupRead, consumer: number): void {
   read.start.increment();
   const cursor = streams.readCursor;
   const available = streams.countRange(head, read.start, end, Math.min(read.options.limit, read.options.count - claimed));
-  const count = available === 0 ? 0 : admitNew(arena, read, cursor, available, claimed === 0);
+  const count = available === 0 ? 0 : admitNew(read, cursor, available, claimed === 0);
   read.isFirst = false;
   call.reply.array(claimed + count);
   for (let i = 0; i < claimed; i++) claimForReading(call, read.found, read.names, consumer, read.claimable[i]!);
@@ -202,10 +201,10 @@ function admitClaimed(call: Call, read: GroupRead): number {
   );
 }
 
-function admitNew(arena: Arena, read: GroupRead, cursor: StreamCursor, available: number, isAlone: boolean): number {
+function admitNew(read: GroupRead, cursor: StreamCursor, available: number, isAlone: boolean): number {
   if (!read.options.countsBytes) return read.options.admit(available);
   cursor.seek(read.found.head, read.start);
-  return read.options.admitBytes(available, read.isFirst && isAlone, (i) => nextEntryReplyBytes(arena, cursor, i));
+  return read.options.admitBytes(available, read.isFirst && isAlone, (i) => nextEntryReplyBytes(cursor, i));
 }
 
 function deliverNew(call: Call, read: GroupRead, consumer: number, count: number): void {
@@ -215,7 +214,7 @@ function deliverNew(call: Call, read: GroupRead, consumer: number, count: number
   const isClaiming = !Number.isNaN(read.options.minIdleMs);
   cursor.seek(head, read.start);
   for (let left = count; left > 0; left--) {
-    replyEntry(call.reply, arena, cursor.entry, isClaiming ? 2 : 0);
+    replyEntry(call.reply, cursor.entry, isClaiming ? 2 : 0);
     if (isClaiming) replyNeverDelivered(call);
     countRead(arena, head, group, cursor.entry.id);
     cursor.entry.id.store(arena.i32, group * 2 + GroupWord.lastId);
@@ -257,7 +256,7 @@ function servePending(call: Call, read: GroupRead, consumer: number): void {
   for (let left = count; left > 0; left--, cursor.next()) {
     id.load(arena.i32, cursor.ref * 2);
     if (streams.readCursor.seek(read.found.head, id) && streams.readCursor.entry.id.compare(id) === 0) {
-      replyEntry(call.reply, arena, streams.readCursor.entry);
+      replyEntry(call.reply, streams.readCursor.entry);
       streams.groups.idle.setDeliveredAt(read.found.group, cursor.ref, call.nowMs);
       incrementDeliveries(arena.i32, cursor.ref);
       consumerSeen(arena, consumer, call.nowMs);

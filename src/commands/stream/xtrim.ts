@@ -1,6 +1,6 @@
 /** XTRIM: takes entries away from the beginning of a stream. */
 import { ValueType } from '../../keyspace/entry.ts';
-import { trimStream } from '../../keyspace/streams/stream-trim.ts';
+import { assureRoomToTrim, trimStream } from '../../keyspace/streams/stream-trim.ts';
 import { findCollectionForWrite, wrongTypeEntry } from '../call/collection.ts';
 import { Extent } from '../call/extent-kinds.ts';
 import { CommandOptions } from '../call/options.ts';
@@ -25,6 +25,7 @@ export const xtrim = shardRow('xtrim', {
     if (entry === wrongTypeEntry) return;
     if (entry === 0) return call.reply.integer(0);
     const { streams } = call.keyspaceOf(1);
+    assureRoomToTrim(streams, streams.headOf(entry), trim.trimming);
     const removed = trimStream(streams, streams.headOf(entry), trim.trimming);
     if (removed > 0) {
       call.changes += removed;

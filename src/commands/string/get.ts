@@ -1,6 +1,7 @@
 /** GET, MGET, STRLEN: reading whole values in place. */
 import { ValueType, typeOf, valueLength, valueOffset } from '../../keyspace/entry.ts';
 import type { Call } from '../call/call.ts';
+import { readCompressed } from '../call/read-compressed.ts';
 import { allKeys } from '../table/key-specs.ts';
 import { shardRow } from './family.ts';
 
@@ -23,9 +24,8 @@ export const mget = shardRow('mget', {
     call.reply.array(call.argc - 1);
     for (let i = 1; i < call.argc; i++) {
       const entry = call.findForRead(i);
-      const { arena } = call.keyspaceOf(i);
-      if (entry === 0 || typeOf(arena, entry) !== ValueType.string) call.reply.nil();
-      else call.reply.bulkIn(arena, valueOffset(arena, entry), valueLength(arena, entry));
+      if (!call.needsExclusiveLocks) replyStringOrNil(call, i, entry);
+      else if (!readCompressed(call, i, replyFirst)) return;
     }
   },
 });
@@ -40,6 +40,16 @@ export const strlen = shardRow('strlen', {
     else if (call.hasType(keyspace, entry, ValueType.string)) call.reply.integer(valueLength(keyspace.arena, entry));
   },
 });
+
+function replyStringOrNil(call: Call, i: number, entry: number): void {
+  const { arena } = call.keyspaceOf(i);
+  if (entry === 0 || typeOf(arena, entry) !== ValueType.string) call.reply.nil();
+  else call.reply.bulkIn(arena, valueOffset(arena, entry), valueLength(arena, entry));
+}
+
+function replyFirst(call: Call): void {
+  replyStringOrNil(call, 1, call.findForRead(1));
+}
 
 /** Answers with the string value of key argument `i`, or WRONGTYPE. */
 export function replyString(call: Call, i: number, entry: number): void {

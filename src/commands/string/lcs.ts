@@ -1,6 +1,6 @@
 /** LCS: the longest common subsequence of two strings; absent keys are empty ones. */
 import { Setting } from '../../channel/control.ts';
-import { ValueType, typeOf, valueLength, valueOffset } from '../../keyspace/entry.ts';
+import { isCompressed, ValueType, typeOf, valueLength, valueOffset } from '../../keyspace/entry.ts';
 import * as errors from '../../protocol/errors.ts';
 import { type LcsRange, type LcsResult, lcs as findLcs } from '../../structures/lcs.ts';
 import type { Call } from '../call/call.ts';
@@ -52,7 +52,9 @@ export const lcs = shardRow('lcs', {
 /** A value on disk counts as long. */
 function lengthAt(call: Call, i: number): number {
   const entry = peekValue(call, i, ValueType.string);
-  return entry === onDisk ? 2 ** 29 : entry === 0 ? 0 : valueLength(call.keyspaceOf(i).arena, entry);
+  const { arena, compressed } = call.keyspaceOf(i);
+  if (entry !== onDisk) return entry === 0 ? 0 : valueLength(arena, entry);
+  return isCompressed(arena, call.findToWeigh(i)) ? compressed.length(call.findToWeigh(i)) : 2 ** 29;
 }
 
 /** The string of key argument `i`, or undefined if the key holds something else. */

@@ -2,10 +2,12 @@
  * SET with all its options, and the commands that are some of them: SETNX, SETEX, PSETEX, GETSET.
  * Conditions have been judged by the time of the effect, which is a plain SET.
  */
+import { Counter } from '../../channel/shard-stats.ts';
 import { type NextExpiry, ValueType } from '../../keyspace/entry.ts';
 import type { Call } from '../call/call.ts';
 import { CommandOptions } from '../call/options.ts';
 import { withValue } from '../call/with-value.ts';
+import { logDelete } from '../log-change.ts';
 import { type ConditionKind, meetsCondition } from './condition.ts';
 import { ExpiryOptions, readExpiry } from './expiry-options.ts';
 import { replyValue } from './get.ts';
@@ -95,7 +97,9 @@ function setWithOptions(call: Call): void {
   const entry = returnOld.at !== 0 || comparison !== undefined ? withValue(call, 1, found) : found;
   const isMet = judge(call, entry, comparison);
   if (isMet === undefined) return;
-  if (isMet) {
+  if (isMet && atMs !== 'none' && atMs <= call.nowMs) {
+    expireAtOnce(call, entry);
+  } else if (isMet) {
     overwrite(call, entry, keepTtl.at !== 0 ? 'keep' : atMs);
   } else if (returnOld.at !== 0 && entry !== 0) {
     replyValue(call, 1, entry);
@@ -120,6 +124,17 @@ function judge(call: Call, entry: number, comparison: (typeof comparisons)[numbe
 
 function isMetByAbsence(kind: ConditionKind): boolean {
   return kind === 'ifne' || kind === 'ifdne';
+}
+
+/** Stores nothing, since the value's time is over already. Only the old value goes. */
+function expireAtOnce(call: Call, entry: number): void {
+  if (returnOld.at === 0) call.reply.ok();
+  else if (entry === 0) call.reply.nil();
+  else replyValue(call, 1, entry);
+  call.stats.add(Counter.expiredKeys, 1);
+  if (entry === 0) return;
+  call.keyspaceOf(1).remove(call.db, call.slotOf(1), entry);
+  logDelete(call, 1);
 }
 
 function overwrite(call: Call, entry: number, next: NextExpiry): void {

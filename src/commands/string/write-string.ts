@@ -4,6 +4,7 @@
  */
 import type { Int64 } from '../../base/int64.ts';
 import { KeyEvent } from '../../effects/key-events.ts';
+import { disposableBytesMin, disposableRequest } from '../../keyspace/disposable-request.ts';
 import type { NextExpiry } from '../../keyspace/entry.ts';
 import { NewString } from '../../keyspace/new-string.ts';
 import type { Call } from '../call/call.ts';
@@ -24,12 +25,15 @@ export function writeArgument(call: Call, i: number, entry: number, value: numbe
   writeString(call, i, argumentUnder(call, i, entry, value, expiry));
 }
 
-/** Prepares what `writeArgument` stores. */
+/** Prepares what `writeArgument` stores. Once it is stored, the argument must not be read again. */
 export function argumentUnder(call: Call, i: number, entry: number, value: number, expiry: NextExpiry): NewString {
   const { bytes } = call;
   const offset = call.offset(value);
   const length = call.length(value);
-  return stringUnder(call, i, entry).of(bytes, offset, length, encodingOfBytes(bytes, offset, length), expiry);
+  const string = stringUnder(call, i, entry).of(bytes, offset, length, encodingOfBytes(bytes, offset, length), expiry);
+  // A script may use its argument again.
+  if (length >= disposableBytesMin) string.isDisposable = disposableRequest.isIn(bytes) && !call.isMade;
+  return string;
 }
 
 /** Stores a string under key argument `i`. */

@@ -84,6 +84,8 @@ export interface ShardCommand extends RowBase {
   readonly leavesWatches?: true;
   /** Whether the command moves a large value now and then, although Redis counts its time as constant. */
   readonly movesValue?: true;
+  /** What the main thread executes in place of a client's command, outside transactions, if other nodes have slots. */
+  readonly acrossNodes?: (call: DoorCall) => Promise<void>;
   /** Executes the command, synchronously and deterministically: time and randomness come from the call. */
   readonly execute: (call: Call) => void;
 }

@@ -4,6 +4,7 @@ import type { CommandGroup, Family, FamilyRow } from '../../families/family.ts';
 import { families } from '../../families/list.ts';
 import { loadCode } from '../../families/load.ts';
 import type { Call } from '../call/call.ts';
+import type { DoorCall } from '../call/door-call.ts';
 import type { CommandRow, DoorCommand, ShardCommand } from './command.ts';
 import { familyOf } from './family.ts';
 
@@ -11,10 +12,11 @@ export const familyCommands: readonly CommandRow[] = families.flatMap((family) =
 
 function rowsOf(family: Family, { group, aclCategory, rows }: CommandGroup): CommandRow[] {
   const { shardRow, doorRow, containerRow } = familyOf(group, [aclCategory]);
-  const row = (name: string, { place, isWeighed, acl = [], ...facts }: FamilyRow, handlerName: string): ShardCommand | DoorCommand => (place === 'door'
+  const row = (name: string, { place, isWeighed, spansNodes, acl = [], ...facts }: FamilyRow, handlerName: string): ShardCommand | DoorCommand => (place === 'door'
     ? doorRow(name, { ...facts, acl: [aclCategory, ...acl], isNotForScripts: true, execute: lazyHandler(family, 'doorHandlers', handlerName) })
     : shardRow(name, {
       ...facts, acl: [aclCategory, ...acl], ...(place && { place }), ...(isWeighed && { weigh: lazyHandler<Call, number>(family, 'weights', handlerName) }),
+      ...(spansNodes && { acrossNodes: lazyHandler<DoorCall, Promise<void>>(family, 'doorHandlers', handlerName) }),
       execute: lazyHandler(family, 'handlers', handlerName),
     }));
   return Object.entries(rows).map(([name, { subcommands, ...facts }]) => (subcommands === undefined ? row(name, facts, name) : containerRow(name, {

@@ -90,6 +90,8 @@ export interface RowBase {
   readonly name: string;
   /** The number of arguments with the name. A negative one stands for at least that many. */
   readonly arity: number;
+  /** A word in lower case that may follow beyond the arity: an option of Valkey in a command that Redis has without. */
+  readonly extraWord?: string;
   readonly flags: readonly FlagName[];
   /** ACL categories without the ones that follow from flags (write, read, admin, dangerous, fast, slow, ...). */
   readonly acl: readonly string[];

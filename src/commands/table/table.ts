@@ -5,8 +5,8 @@
  */
 import { assert, assertsAll } from '../../base/assert.ts';
 import {
-  CommandFlag, type CommandRow, type ContainerCommand, type DoorCommand, followsLinks, leavesValues, type ShardCommand,
-  sharesLock, usualQuickArgc,
+  CommandFlag, type CommandRow, type ContainerCommand, type DoorCommand, followsLinks, leavesValues,
+  type RequestArguments, type ShardCommand, sharesLock, usualQuickArgc,
 } from './command.ts';
 import { Extent } from '../call/extent-kinds.ts';
 import { families } from './families.ts';
@@ -38,6 +38,14 @@ export const flagsOf = Int32Array.from(rows, (row) =>
 /** The handler of each command that shards execute. To read it from rows of so many shapes is slower. */
 export const handlerOf = rows.map((row) => (row as Partial<ShardCommand>).execute);
 export const arityOf = Int32Array.from(rows, (row) => row.arity);
+const extraWordOf = rows.map(({ extraWord }) => (extraWord === undefined ? undefined : Buffer.from(extraWord)));
+
+/** Whether a request that does not have its command's arity is right nevertheless. */
+export function hasExtraWord(id: number, request: Pick<RequestArguments, 'argc' | 'is'>): boolean {
+  const word = extraWordOf[id];
+  return word !== undefined && request.argc === arityOf[id]! + 1 && request.is(request.argc - 1, word);
+}
+
 export const Place = { door: 0, shard: 1, everyShard: 2, container: 3 } as const;
 export const placeOf = Uint8Array.from(rows, (row) =>
   'subcommands' in row ? Place.container : row.place === 'door' ? Place.door : row.place === 'shard' ? Place.shard : Place.everyShard);

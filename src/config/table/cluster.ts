@@ -20,7 +20,7 @@ export const clusterOptions = {
   'cluster-config-file': text('nodes.conf', atStart),
   'cluster-config-save-behavior': oneOf('sync', ['sync', 'best-effort']),
   'cluster-port': integer(0, 0, 65535, atStart),
-  'cluster-bus-port-protected-mode': yesNo(false),
+  'cluster-bus-port-protected-mode': oneOf('auto', ['auto', 'yes', 'no']),
   'cluster-announce-ip': text(''),
   'cluster-announce-port': integer(0, 0, 65535),
   'cluster-announce-tls-port': integer(0, 0, 65535),
@@ -98,7 +98,7 @@ export const clusterOptions = {
   'repl-rdb-channel': yesNo(false, oneLink),
   'dual-channel-replication-enabled': yesNo(false, oneLink),
   'propagation-error-behavior': oneOf(
-    'ignore', ['ignore', 'panic', 'panic-on-replicas'], foreign('the log tells of commands that fail on a replica'),
+    'ignore', ['ignore', 'panic', 'panic-on-replicas'], foreign('a command that fails on a replica ends its link, and a full sync follows'),
   ),
 };
 

@@ -8,6 +8,7 @@ import { atStart, foreign, refuses } from './traits.ts';
 
 const [noEviction, ...evictions] = evictionPolicies.map(({ name }) => name);
 
+const harmless = { isHarmless: true } as const;
 const freeing = { ...foreign('large values are always freed in steps'), idle: true };
 const templates = foreign('hashes do not share the names of their fields');
 const arrayLayout = foreign('arrays have a layout of their own');
@@ -19,15 +20,15 @@ export const memoryOptions = {
   'database-maxmemory': databaseLimits(),
   'cold-directory': text('', atStart),
   'maxmemory-cold': memory(0, 0, uint64Max),
-  'value-compression': yesNo(false),
-  'value-compression-idle': integer(300, 0, 30 * 86_400),
+  'value-compression': yesNo(true),
+  'value-compression-idle': integer(5, 0, 30 * 86_400),
   'value-compression-dictionary': yesNo(true),
   'maxmemory-scripts': memoryOrPercent(foreign('the scripts of EVAL are limited by their number')),
-  'maxmemory-samples': integer(5, 1, int32Max),
+  'maxmemory-samples': integer(5, 1, int32Max, harmless),
   'maxmemory-eviction-tenacity': integer(10, 0, 100),
-  'lfu-log-factor': integer(10, 0, int32Max),
-  'lfu-decay-time': integer(1, 0, int32Max),
-  'active-expire-effort': integer(1, 1, 10),
+  'lfu-log-factor': integer(10, 0, int32Max, harmless),
+  'lfu-decay-time': integer(1, 0, int32Max, harmless),
+  'active-expire-effort': integer(1, 1, 10, harmless),
   'lazyexpire-nested-arbitrary-keys': yesNo(true, {
     hidden: true, ...foreign('the deletion of an expired key is replicated by itself'),
   }),
@@ -37,15 +38,15 @@ export const memoryOptions = {
   'lazyfree-lazy-expire': yesNo(false, freeing),
   'lazyfree-lazy-server-del': yesNo(false, freeing),
   'lazyfree-lazy-user-del': yesNo(false, freeing),
-  'lazyfree-lazy-user-flush': yesNo(false),
+  'lazyfree-lazy-user-flush': yesNo(false, harmless),
   activerehashing: yesNo(true, foreign('tables grow a bucket at a time')),
-  activedefrag: yesNo(true),
-  'active-defrag-cycle-min': integer(1, 1, 99),
-  'active-defrag-cycle-max': integer(25, 1, 99),
-  'active-defrag-cycle-us': integer(500, 0, 100_000),
-  'active-defrag-threshold-lower': integer(10, 0, 1000),
-  'active-defrag-threshold-upper': integer(100, 0, 1000),
-  'active-defrag-ignore-bytes': memory(2 ** 20, 1, int64Max),
+  activedefrag: yesNo(true, harmless),
+  'active-defrag-cycle-min': integer(1, 1, 99, harmless),
+  'active-defrag-cycle-max': integer(25, 1, 99, harmless),
+  'active-defrag-cycle-us': integer(500, 0, 100_000, harmless),
+  'active-defrag-threshold-lower': integer(10, 0, 1000, harmless),
+  'active-defrag-threshold-upper': integer(100, 0, 1000, harmless),
+  'active-defrag-ignore-bytes': memory(2 ** 20, 1, int64Max, harmless),
   'active-defrag-max-scan-fields': integer(1000, 1, int64Max, foreign('every collection is compacted in steps')),
   'jemalloc-bg-thread': yesNo(true, foreign('the arena gives memory back by itself')),
 

@@ -8,7 +8,7 @@ const noFork = foreign('snapshots never fork');
 
 export const persistenceOptions = {
   dir: directory({ isProtected: true, denyLoading: true, alwaysWritten: true }),
-  appendonly: yesNo(false, { denyLoading: true }),
+  appendonly: yesNo(false, { denyLoading: true, isDerived: true }),
   appendfsync: oneOf('everysec', ['everysec', 'always', 'no']),
   'disk-timeout': integer(10_000, 0, 3_600_000),
   appenddirname: text('appendonlydir', { ...atStart, check: (name) => baseNameReason('appenddirname', 'dirname', name) }),
@@ -34,7 +34,7 @@ export const persistenceOptions = {
   }),
   save: savePoints([
     { seconds: 3600, changeCount: 1 }, { seconds: 300, changeCount: 100 }, { seconds: 60, changeCount: 10000 },
-  ]),
+  ], { isDerived: true }),
   rdbcompression: yesNoOr(true, ['lzf', 'lz4', 'zstd'], {
     unusedValue: (value) => (value === 'lz4' || value === 'zstd' ? 'strings are compressed with LZF' : undefined),
   }),

@@ -1,5 +1,5 @@
 /** The options for the process: threads, start, logs, title and shutdown. */
-import { int32Max, integer, oneOf, text, yesNo } from '../kinds.ts';
+import { int32Max, integer, memory, oneOf, text, uint64Max, yesNo } from '../kinds.ts';
 import { oomScores, shutdownFlags } from '../list-kinds.ts';
 import { isTitleTemplate } from '../title-template.ts';
 import { thisHost, threadCountMax, usualShards } from '../thread-counts.ts';
@@ -12,6 +12,8 @@ export const processOptions = {
   cores: integer(thisHost().cores, 1, int32Max, { ...atStart, isDerived: true }),
   /** The number of shards. Each has its own memory and lock, and slots are distributed over them. */
   shards: integer(usualShards(thisHost()), 1, threadCountMax, { ...atStart, isDerived: true }),
+  /** It is each member's own, like the size of its host. */
+  'maxmemory-process': memory(0, 0, uint64Max),
   'scripts-stay-in-slot': yesNo(false, groupWide),
   daemonize: yesNo(false, atStart),
   pidfile: text('', atStart),
@@ -22,7 +24,7 @@ export const processOptions = {
     ...atStart, ...foreign('logs are readable lines on a terminal and JSON elsewhere'),
   }),
   'log-timestamp-format': oneOf('legacy', ['legacy', 'iso8601', 'milliseconds'], { ...atStart, ...foreign('log times are ISO 8601') }),
-  'hide-user-data-from-log': yesNo(true, always(false, 'logs hold no values, but name keys whose values cannot be read or loaded')),
+  'hide-user-data-from-log': yesNo(false),
   'syslog-enabled': yesNo(false, syslog),
   'syslog-ident': text('redis', syslog),
   'syslog-facility': oneOf('local0', ['user', 'local0', 'local1', 'local2', 'local3', 'local4', 'local5', 'local6', 'local7'], syslog),

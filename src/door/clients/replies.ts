@@ -231,9 +231,11 @@ export class Replies implements ChunkReceiver {
     this.window = Math.min(fitting, maxWindow, this.window * 2) | 0;
   }
 
-  /** Delivers what the client is told without having asked in this moment. */
-  push(bytes: Uint8Array, length = bytes.length): void {
-    if (this.#holds === 0) return this.#output.append(bytes, 0, length);
+  /** Delivers what the client is told without having asked in this moment. A message for many clients has a number. */
+  push(bytes: Uint8Array, length = bytes.length, number = 0): void {
+    const output = this.#output;
+    if (this.#holds === 0 && number > 0 && output.appendShared) return output.appendShared(bytes, length, number);
+    if (this.#holds === 0) return output.append(bytes, 0, length);
     (this.#held ??= []).push(copyOf(bytes, 0, length));
     this.#heldBytes += length;
     return undefined;

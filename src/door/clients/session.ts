@@ -3,7 +3,7 @@ import { assert, assertsAll } from '../../base/assert.ts';
 import type { Float } from '../../base/float.ts';
 import type { User } from '../../acl/user.ts';
 import type { Control } from '../../channel/control.ts';
-import { packContext, RequestFlag } from '../../channel/records.ts';
+import { packContext, RequestFlag, restrictedContext } from '../../channel/records.ts';
 import type { Client } from '../../commands/call/client.ts';
 import { fullNames } from '../../commands/table/table.ts';
 import { bytesOfName, type Subscriptions } from '../../messages/subscriptions.ts';
@@ -161,7 +161,7 @@ export class Session implements Client, ConnectionOwner {
     return packContext(modes.db, modes.resp,
       (modes.isSilent ? RequestFlag.silent : 0) | (modes.noTouch ? RequestFlag.noTouch : 0) | (modes.tracksReads ? RequestFlag.tracked : 0) |
       (who.isReplaying ? RequestFlag.replay : 0) | (who.isInternal ? RequestFlag.internal : 0) | (who.isPrimary ? RequestFlag.stream : 0) |
-      (this.wait.isPrefetched ? RequestFlag.prefetched : 0));
+      (this.wait.isPrefetched ? RequestFlag.prefetched : 0)) | (who.isRestricted ? restrictedContext : 0);
   }
 
   /** Whether the client gets push messages, which have to fit in with its replies. */

@@ -9,7 +9,7 @@ import { Wait } from './wait.ts';
 /** Tells what shards have done for waiting clients. */
 interface Shards {
   /** Whether there is room for a command of these shards. */
-  admits(shards: readonly number[], othersBytesMax?: number): boolean;
+  admits(shards: readonly number[], othersBytesMax?: number, held?: Request): boolean;
   /** Whether values are being read from disk for the client at a position. */
   isReadingFor(position: number): boolean;
 }
@@ -86,9 +86,9 @@ export class Waiting {
   }
 
   /** Whether the client may go on. */
-  isOver({ index, replies, wait: { reason, room, othersBytesMax } }: Session): boolean {
+  isOver({ index, replies, wait: { reason, room, othersBytesMax, held } }: Session): boolean {
     if (reason === Wait.replies) return replies.isSettled;
-    if (reason === Wait.room) return this.#shards.admits(room!, othersBytesMax);
+    if (reason === Wait.room) return this.#shards.admits(room!, othersBytesMax, held);
     if (reason === Wait.disk) return replies.isSettled && !this.#shards.isReadingFor(index);
     return reason <= Wait.turn;
   }

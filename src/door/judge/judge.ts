@@ -9,7 +9,8 @@ import type { ScriptStore } from '../../channel/script-store.ts';
 import { SlotHold } from '../../cluster/slot-table.ts';
 import { CommandFlag, type ContainerCommand, type DoorCommand, type ShardCommand } from '../../commands/table/command.ts';
 import {
-  arityOf, execId, flagsOf, fullNames, lookup, lookupForClient, lookupSubcommand, Place, placeOf, rows, singleKeyOf,
+  arityOf, execId, flagsOf, fullNames, hasExtraWord, lookup, lookupForClient, lookupSubcommand, Place, placeOf, rows,
+  singleKeyOf,
 } from '../../commands/table/table.ts';
 import * as errors from '../../protocol/errors.ts';
 import { onlySubscriptions } from '../../protocol/message-errors.ts';
@@ -25,7 +26,7 @@ import { decideSlot, SlotAnswer, SlotInput, slotErrorText } from '../slot-decisi
 import type { ExecRequest } from '../transactions/exec-request.ts';
 import { Home, type Transaction } from '../transactions/transaction.ts';
 import { KeyJudge, type KeyJudgeParts } from './key-judge.ts';
-import { goesToShard, joinsRunUnlessWaiting, mayJoinRun } from './main-commands.ts';
+import { goesToShard, joinsRunUnlessWaiting, mayJoinRun, spansNodes } from './main-commands.ts';
 import { Outcome, Verdict } from './outcome.ts';
 
 /** Holds 1 for each command that a client of RESP2 may send while it is subscribed to something. */
@@ -34,6 +35,10 @@ const mayFollowSubscription = Uint8Array.from(rows, (row) => ('inSubscription' i
 /** Holds 1 for each command, except those that the door executes and that neither publish nor change data or the node. */
 const isAboutData = Uint8Array.from(rows, (_, id) =>
   placeOf[id] === Place.shard || placeOf[id] === Place.everyShard || goesToShard[id] === 1 || (flagsOf[id]! & (CommandFlag.write | CommandFlag.admin)) !== 0 ? 1 : 0);
+
+/** Holds 1 for each command that needs current data in Redis, though it is about the process or the connection. */
+const isAboutProcess = Uint8Array.from(fullNames, (name) =>
+  Number(/^(asking|lolwut|ft\.config|hotkeys|module|memory(?!\|(usage|prefixes)))\b/.test(name)));
 
 /** Holds 1 for each command with which a member of a group opens a link, and the number of them that it may need. */
 const opensLink = Uint8Array.from(fullNames, (name) => Number(['auth', 'group|tell', 'client|relay', 'replconf'].includes(name)));
@@ -176,9 +181,11 @@ export class Judge {
     return Outcome.none;
   }
 
-  #ofArity(session: Session, { id, argc }: Request): Outcome {
+  #ofArity(session: Session, request: Request): Outcome {
+    const { id, argc } = request;
     const arity = arityOf[id]!;
     if (arity > 0 ? argc === arity : argc >= -arity) return Outcome.none;
+    if (hasExtraWord(id, request)) return Outcome.none;
     return id === execId && session.transaction !== undefined ? Outcome.conditions : this.verdict.reject(id, errors.wrongArity(fullNames[id]!));
   }
 
@@ -262,7 +269,9 @@ export class Judge {
    * Redis, so the client may be redirected instead.
    */
   #ofRefusals(session: Session, request: Request): Outcome {
-    const text = this.#refusals.now(session.who, flagsOfCall(request, this.#scripts));
+    const ignoresData = this.forwarding?.router.takesAllData === true && isAboutProcess[request.id] === 1;
+    const flags = flagsOfCall(request, this.#scripts) | (ignoresData ? CommandFlag.stale : 0);
+    const text = this.#refusals.now(session.who, flags);
     // A member that passes commands on serves whatever the state of its own data, says so to PING, and looks for scripts to kill.
     if (text === '' || (this.forwarding?.router.takesAllData === true && ('needsOnlySession' in rows[request.id]! || 'isImmediate' in rows[request.id]!))) return Outcome.none;
     const outcome = this.keys.situations === undefined ? Outcome.none : this.keys.locate(session, request);
@@ -282,7 +291,15 @@ export class Judge {
   #ofKeys(session: Session, request: Request, isPlain: boolean): Outcome {
     const key = singleKeyOf[request.id]!;
     const hasOneKey = key !== 0 && !this.keys.followsLinks(flagsOf[request.id]!);
-    return hasOneKey ? this.keys.ofOneKey(session, request, key, isPlain) : this.keys.ofKeys(session, request);
+    if (hasOneKey) return this.keys.ofOneKey(session, request, key, isPlain);
+    if (spansNodes[request.id] === 0 || !this.#asksNodes(session, request)) return this.keys.ofKeys(session, request);
+    return this.keys.ofPause(session, request) || Outcome.door;
+  }
+
+  /** The main thread always takes the question of another node, which is an `admin` command, to compare their slots. */
+  #asksNodes({ who }: Session, { id }: Request): boolean {
+    if (who.isInternal) return false;
+    return (flagsOf[id]! & CommandFlag.admin) !== 0 || this.keys.situations?.some((situation) => situation !== 0) === true;
   }
 
   #awaitsDoors(session: Session, request: Request): boolean {

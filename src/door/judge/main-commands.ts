@@ -10,8 +10,10 @@ export const goesToShard = Uint8Array.from(rows, (row) => ('isCarried' in row ? 
 /** Holds 1 for each command that the main thread executes, since it needs more of the node than a door has. */
 export const needsMainThread = Uint8Array.from(rows, (row, id) => {
   if (placeOf[id] === Place.door) return isForAnyDoor(row) ? 0 : 1;
-  return placeOf[id] === Place.container || 'awaitsFreeing' in row ? 1 : 0;
+  return placeOf[id] === Place.container || 'awaitsFreeing' in row || 'acrossNodes' in row ? 1 : 0;
 });
+
+export const spansNodes = Uint8Array.from(rows, (row) => Number('acrossNodes' in row));
 
 for (const name of ['ping', 'info', 'config|get', 'config|set', 'cluster|slots', 'hello', 'auth', 'select']) {
   const id = fullNames.indexOf(name);

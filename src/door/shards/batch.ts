@@ -9,7 +9,7 @@ import { keptLocalBytes } from '../../base/capacities.ts';
 import { copyBytes } from '../../base/copy-bytes.ts';
 import { empty } from '../../base/empty.ts';
 import { withRoom } from '../../base/with-room.ts';
-import { RunEnd, Trait } from '../../channel/records.ts';
+import { type BigRequest, RunEnd, Trait } from '../../channel/records.ts';
 import type { DirectCommand } from '../../shard/direct-command.ts';
 import type { Chunk } from '../../socket/chunk-pool.ts';
 import type { PartBuilder } from './part-builder.ts';
@@ -76,7 +76,7 @@ export class Batch {
   /** The position of the client for whom the door has sent the batch unasked; else -1. */
   unaskedFor = -1;
   /** The memory of a large command. */
-  lent: SharedArrayBuffer | undefined;
+  lent: BigRequest | undefined;
 
   /** The shards that have a part; and by shard, that part while the batch is open, and its replies. */
   readonly shards: number[] = [];

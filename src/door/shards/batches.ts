@@ -12,8 +12,8 @@ import { placeBehind } from '../../channel/position.ts';
 import { PartState, requestWord, Trait } from '../../channel/records.ts';
 import type { Ring } from '../../channel/ring.ts';
 import { QueuedWrites } from '../../eviction/queued-writes.ts';
-import { giveSharedMemoryBack } from '../../socket/input-memory.ts';
 import { Batch } from './batch.ts';
+import { endBigRequest } from './big-request.ts';
 import { PartBuilder } from './part-builder.ts';
 import { PartReplies } from './part-replies.ts';
 
@@ -294,7 +294,7 @@ export class Batches {
       part.clear();
       if (this.#isWanted(this.#freeReplies)) this.#freeReplies.push(part);
     }
-    if (batch.lent !== undefined) giveSharedMemoryBack(batch.lent);
+    if (batch.lent !== undefined) endBigRequest(batch.lent);
     batch.clear();
     this.#byNumber[batch.number] = undefined;
     if (this.#isWanted(this.#freeBatches)) this.#freeBatches.push(batch);

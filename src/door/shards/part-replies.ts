@@ -18,6 +18,8 @@ export interface ChunkReceiver extends Receiver {
   appendChunk(chunk: OutputChunk): void;
   /** Takes bytes that never change, and so need no copy. */
   appendLasting?(bytes: Uint8Array): void;
+  /** Takes a message that has a number (base/message-number.ts). */
+  appendShared?(bytes: Uint8Array, length: number, number: number): void;
 }
 
 export const nobody: ChunkReceiver = { append: () => undefined, appendChunk: () => undefined };

@@ -4,6 +4,7 @@
  */
 import { slabBytes } from '../../base/capacities.ts';
 import { copyBytes } from '../../base/copy-bytes.ts';
+import { freeBuffer, freedRequestBytesMin } from '../../base/spare-memory.ts';
 import type { Control } from '../../channel/control.ts';
 import { comparePositions, distance, isPlaceOfBatch } from '../../channel/position.ts';
 import { ReplyFlag, ReplyKind, replyWord } from '../../channel/records.ts';
@@ -168,6 +169,7 @@ export class ReplyRings {
     for (const piece of pieces.splice(0)) {
       this.#slab.set(piece, to);
       to += piece.length;
+      if (length >= freedRequestBytesMin) freeBuffer(piece);
     }
     copyBytes(this.#slab, to, u8, from, lastBytes);
     this.messages.push({

@@ -5,10 +5,11 @@
  * else has to wait for it before a reply can leave.
  */
 import { effectBytesMin, privateBatchesMax, sharedBytesMax, sharedCommandsMax } from '../../base/capacities.ts';
-import type { Clock } from '../../base/clock.ts';
+import { callAt, type Clock } from '../../base/clock.ts';
 import { empty } from '../../base/empty.ts';
 import type { Sleeper } from '../../base/sleep.ts';
 import { claimOf, type Control, Setting } from '../../channel/control.ts';
+import { noOwner } from '../../channel/shard-owners.ts';
 import { type BigRequest, Trait } from '../../channel/records.ts';
 import { Counter, type ShardStats } from '../../channel/shard-stats.ts';
 import { type EffectLog, LogWord } from '../../effects/effect-log.ts';
@@ -84,6 +85,7 @@ export class ShardLinks {
   #knowsBusy = false;
   /** Whether the door has had commands for shards since its last upkeep. */
   #hasExecuted = false;
+  #callOffLook: (() => void) | undefined;
 
   constructor({ door = 0, links, control, clock, logControl, partsOf }: ShardLinksParts) {
     this.door = door;
@@ -198,6 +200,21 @@ export class ShardLinks {
   /** Whether a shard that has been at one part since then counts as busy. */
   isLongAgo(ms: number): boolean {
     return this.clock.now() - ms >= busyAfterMs;
+  }
+
+  /**
+   * Whether a large command may be posted. It stays with the worker that gets it, so it waits in the door while all
+   * workers are at slow commands of other shards, until a further one has started. The door then looks again soon.
+   */
+  hasWorkerFor(shard: number): boolean {
+    const { locks } = this.control;
+    if (locks.owners.ownerOf(shard) !== noOwner) return true;
+    const uptime = { now: () => this.clock.uptimeMs() };
+    const beforeMs = uptime.now() - busyAfterMs;
+    for (let worker = 0; worker < locks.owners.count; worker++) if (!locks.isStuck(worker, beforeMs)) return true;
+    this.#callOffLook?.();
+    this.#callOffLook = callAt(uptime, uptime.now() + 1, () => this.control.wakeDoor(this.door));
+    return false;
   }
 
   get hasBusyShard(): boolean {

@@ -1,20 +1,26 @@
 /**
  * An EXEC in the making, as it will be sent (commands/transactions/plan.ts): each command that it carries is copied
- * once, behind the others, and what there is to know of all of them is gathered on the way.
+ * once, behind the others, and what there is to know of all of them is gathered on the way. A large one lies in shared
+ * memory, which the shard borrows.
  */
 import { requestViews } from '../../base/byte-views.ts';
+import { maxRingCommandBytes } from '../../base/capacities.ts';
 import { copyBytes } from '../../base/copy-bytes.ts';
 import { empty } from '../../base/empty.ts';
+import { freeBuffer } from '../../base/spare-memory.ts';
 import { withRoom } from '../../base/with-room.ts';
 import { copyWords, WORDS_MOST_BYTES } from '../../base/word-copier.ts';
 import { followsLinks, type ShardCommand } from '../../commands/table/command.ts';
 import { execId, flagsOf, rows } from '../../commands/table/table.ts';
 import { partWord, type PlanMode, planWord, replyId } from '../../commands/transactions/plan.ts';
 import { Request } from '../../protocol/request.ts';
+import { giveSharedMemoryBack, isSharedMemory, withSharedRoom } from '../../socket/input-memory.ts';
 
 const execName = Buffer.from('exec');
 const initialBytes = 512;
 const initialWords = 128;
+/** A shorter argument counts as this long, since it takes memory too. */
+const argumentBytesMin = 4;
 
 /** Holds 1 for each command that may need shards besides those of its keys. */
 const mayNeedMore = Uint8Array.from(rows, (row) =>
@@ -29,7 +35,7 @@ export class ExecRequest {
   argumentBytes = 0;
   /** The shards that are needed besides those of the keys. */
   readonly shards: number[] = [];
-  #view = new DataView(new ArrayBuffer(initialBytes));
+  #view: DataView = new DataView(new ArrayBuffer(initialBytes));
 
   constructor() {
     const { request } = this;
@@ -59,17 +65,17 @@ export class ExecRequest {
     return this;
   }
 
-  /** Adds a command with these CommandFlag bits, which is to be executed in database `db`. */
-  add(added: Request, db: number, shardCount: number, flags = flagsOf[added.id]!): void {
+  /** Adds a command with these CommandFlag bits, which is to be executed in database `db`. `copy` takes its bytes. */
+  add(added: Request, db: number, shardCount: number, flags = flagsOf[added.id]!, copy = copyBytes): void {
     const { id } = added;
-    this.#part(added, db);
+    this.#part(added, db, copy);
     this.request.args[planWord.flags]! |= flags | (flagsOf[id]! & followsLinks);
     if (mayNeedMore[id] === 1) this.#addShards(added, shardCount);
   }
 
   /** Adds the reply of a command that has been executed. */
   addReply(reply: Uint8Array): void {
-    this.#part(Request.of(replyId, [reply]), 0);
+    this.#part(Request.of(replyId, [reply]), 0, copyBytes);
   }
 
   /** Forgets the commands. */
@@ -83,7 +89,14 @@ export class ExecRequest {
     empty(this.shards);
   }
 
-  #part({ id, slot, bytes, at, next, args: from, argc }: Request, db: number): void {
+  /** Gives the memory back. Nobody may use the request or its commands any more. */
+  free(): void {
+    const { bytes, args } = this.request;
+    if (isSharedMemory(bytes)) giveSharedMemoryBack(bytes.buffer);
+    if (args.byteLength > maxRingCommandBytes) freeBuffer(args);
+  }
+
+  #part({ id, slot, bytes, at, next, args: from, argc }: Request, db: number, copy: typeof copyBytes): void {
     const { request } = this;
     const start = request.next;
     const part = request.argc * 2;
@@ -96,9 +109,9 @@ export class ExecRequest {
     args[part + partWord.db] = db;
     for (let i = 0; i < argc * 2; i += 2) {
       args[first + i] = from[i]! + start;
-      this.argumentBytes += args[first + i + 1] = from[i + 1]!;
+      this.argumentBytes += Math.max(argumentBytesMin, (args[first + i + 1] = from[i + 1]!));
     }
-    if (next - at < 8 || next - at > WORDS_MOST_BYTES) copyBytes(request.bytes, start, bytes, at, next - at);
+    if (next - at < 8 || next - at > WORDS_MOST_BYTES) copy(request.bytes, start, bytes, at, next - at);
     else copyWords(this.#view, start, requestViews.of(bytes), at, next - at);
     request.next = start + next - at;
     request.argc = first / 2 + argc;
@@ -107,13 +120,18 @@ export class ExecRequest {
 
   #makeRoom(addedBytes: number, words: number): void {
     const { request } = this;
-    if (request.next + addedBytes > request.bytes.length) {
-      const bytes = new Uint8Array((request.next + addedBytes) * 2);
-      copyBytes(bytes, 0, request.bytes, 0, request.next);
-      request.bytes = bytes;
-      this.#view = new DataView(bytes.buffer);
-    }
-    if (words > request.args.length) request.args = withRoom(request.args, words);
+    if (request.next + addedBytes > request.bytes.length) this.#growBytes(request.next + addedBytes);
+    if (words <= request.args.length) return;
+    const { args } = request;
+    request.args = withRoom(args, words);
+    if (args.byteLength > maxRingCommandBytes) freeBuffer(args);
+  }
+
+  #growBytes(length: number): void {
+    const { request } = this;
+    const { bytes: old, next } = request;
+    request.bytes = length > maxRingCommandBytes ? withSharedRoom(old, next, length) : withRoom(old, length * 2);
+    this.#view = new DataView(request.bytes.buffer, 0, request.bytes.length);
   }
 
   #addShards(added: Request, shardCount: number): void {

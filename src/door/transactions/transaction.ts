@@ -9,6 +9,7 @@ import { Place, placeOf, rows } from '../../commands/table/table.ts';
 import { hasConditions } from '../../commands/transactions/conditions.ts';
 import { partWord, PlanMode, planWord, nextPart } from '../../commands/transactions/plan.ts';
 import { MAX_COMMAND_BYTES } from '../../protocol/request-limits.ts';
+import { moveOut } from '../../socket/input-memory.ts';
 import { ExecRequest } from './exec-request.ts';
 import { Request } from '../../protocol/request.ts';
 
@@ -60,6 +61,8 @@ export class Transaction {
   readonly #exec = new ExecRequest();
   /** The offset of each command's bytes. */
   readonly #starts: number[] = [];
+  /** Where the last command ends. Conditions may follow. */
+  #end = 0;
   #commands: readonly Request[] | undefined;
 
   static begin(): Transaction {
@@ -68,7 +71,7 @@ export class Transaction {
 
   /** Takes back a transaction that nobody needs any more. */
   end(): void {
-    if (pool.length === pooledTransactions || this.#exec.capacityBytes > transactionKeptBytes) return;
+    if (pool.length === pooledTransactions || this.#exec.capacityBytes > transactionKeptBytes) return this.#exec.free();
     this.isBroken = this.needsDoor = this.isCrossed = this.lacksShards = false;
     empty(this.shards);
     this.slot = 0;
@@ -96,7 +99,12 @@ export class Transaction {
     return this.#exec.carriedBytes;
   }
 
-  /** What client-query-buffer-limit counts, as in Redis. */
+  /** Bytes of all commands, and of what is kept about them. */
+  get memoryBytes(): number {
+    return this.byteLength + (this.#exec.request.argc + this.count) * 8;
+  }
+
+  /** What client-query-buffer-limit counts. */
   get argumentBytes(): number {
     return this.#exec.argumentBytes;
   }
@@ -111,12 +119,14 @@ export class Transaction {
     if (isForDoor[request.id] === 1) this.needsDoor = true;
     if (home !== Home.any) this.#settle(request.slot, home);
     this.#starts.push(this.#exec.request.next);
-    this.#exec.add(request, db, shardCount, flags);
+    this.#exec.add(request, db, shardCount, flags, moveOut);
+    this.#end = this.#exec.request.next;
   }
 
   /** Adds a condition behind all commands. */
   addCondition(condition: Request, db: number, shardCount: number): void {
-    this.#commands ??= this.#apart();
+    // The commands may move to other memory.
+    this.#commands = undefined;
     this.#settle(condition.slot, Home.severalOrUnknown);
     this.#exec.add(condition, db, shardCount, hasConditions);
   }
@@ -158,7 +168,7 @@ export class Transaction {
   }
 
   #apart(): Request[] {
-    const { args: words, bytes, next: end } = this.#exec.request;
+    const { args: words, bytes } = this.#exec.request;
     let part: number = planWord.firstCommand;
     return this.#starts.map((start, i) => {
       const next = nextPart(words, part);
@@ -167,7 +177,7 @@ export class Transaction {
       command.id = words[part]!;
       command.argc = words[part + partWord.argc]!;
       command.slot = words[part + partWord.slot]!;
-      command.bytes = bytes.subarray(start, this.#starts[i + 1] ?? end);
+      command.bytes = bytes.subarray(start, this.#starts[i + 1] ?? this.#end);
       command.next = command.bytes.length;
       part = next;
       return command;

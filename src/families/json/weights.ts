@@ -3,7 +3,9 @@
  * value twice. Filters, unions and `..` have no such bound, nor has a write to many matches, or a layout.
  */
 import type { Call } from '../../commands/call/call.ts';
-import { bytesPerElement, elementsOfBytes, elementsToRead, onDisk, peekValue } from '../../commands/call/extent.ts';
+import {
+  bytesPerElement, elementsOfBytes, elementsOfCold, elementsToRead, onDisk, peekValue,
+} from '../../commands/call/extent.ts';
 import { Extent } from '../../commands/call/extent-kinds.ts';
 import type { Weigh } from '../family-code.ts';
 import { jsonType } from './commands/target.ts';
@@ -48,8 +50,7 @@ function weighMget(call: Call): number {
   let elements = (path * call.length(path)) / bytesPerElement;
   for (let i = 1; i < path; i++) {
     const entry = peekValue(call, i, jsonType);
-    if (entry === onDisk) return Infinity;
-    if (entry !== 0) elements += elementsOfBytes(call.keyspaceOf(i), entry);
+    elements += elementsOfDocument(call, i, entry);
   }
   return elements;
 }
@@ -60,10 +61,14 @@ function weighMset(call: Call): number {
   let elements = 0;
   for (let i = 1; i + 2 < call.argc; i += 3) {
     const entry = peekValue(call, i, jsonType);
-    if (entry === onDisk || !isLinear(call, i + 1, false)) return Infinity;
-    elements += call.spanBytes / bytesPerElement + (entry === 0 ? 0 : elementsOfBytes(call.keyspaceOf(i), entry));
+    if (!isLinear(call, i + 1, false)) return Infinity;
+    elements += call.spanBytes / bytesPerElement + elementsOfDocument(call, i, entry);
   }
   return elements;
+}
+
+function elementsOfDocument(call: Call, i: number, entry: number): number {
+  return entry === 0 ? 0 : entry === onDisk ? elementsOfCold(call, i) : elementsOfBytes(call.keyspaceOf(i), entry);
 }
 
 /** Judges the path in argument `i` without parsing it. Signs within names only make it seem worse than it is. */

@@ -12,7 +12,7 @@ export const search: Family = {
   commands: [{ aclCategory: 'search', group: 'search', rows: { ...indexRows, ...queryRows, ...suggestionRows } }],
   directives,
   indexes: {
-    name: 'ft_index0', versions: { written: 24, oldest: 20, newest: 27 }, effects: Object.values(definitionEffects),
+    name: 'ft_index0', versions: { written: 24, oldest: 20, newest: 29 }, effects: Object.values(definitionEffects),
     dictionaries: { name: 'scdtype00', versions: { written: 1, oldest: 1, newest: 1 } },
   },
 };

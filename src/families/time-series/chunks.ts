@@ -8,12 +8,15 @@
  * UNCOMPRESSED only limits a chunk to as many samples as it has room for in Redis, and is the form in RDB files.
  */
 import { type Arena, Purpose } from '../../memory/arena.ts';
+import { type BlockMover, moveEnd } from '../../memory/block-mover.ts';
 import { appendSample, decodeChunk, Field, formatChunk, headerBytes, retractSample, Sample, sampleBytesMax, type Samples, Word } from './chunk.ts';
 
 const HeadWord = { array: 0, count: 1, chunkBytes: 2, isPlain: 3 } as const;
 export const plainSampleBytes = 16;
 /** Late samples let a chunk grow to so many times its size before it is split. */
 const splitFactor = 1.2;
+/** A late sample reads and rewrites its chunk, so it splits a compressed one that has more samples than this. */
+const lateCountMax = 1024;
 const anyBits = 2 ** 30;
 const copied = new Sample();
 
@@ -149,6 +152,10 @@ export class Chunks {
     const next = this.search(sample.time);
     const i = next > 0 && this.firstTimeOf(next) > sample.time ? next - 1 : next;
     const samples = this.samplesOf(i);
+    if (!this.isPlain && samples.times.length > lateCountMax) {
+      this.#halve(i, samples);
+      return this.upsert(sample, resolve);
+    }
     const at = samples.times.findLastIndex((time) => time < sample.time) + 1;
     if (samples.times[at] !== sample.time) {
       return this.#replace(i, { times: spliced(samples.times, at, 0, sample.time), values: spliced(samples.values, at, 0, sample.value) });
@@ -198,6 +205,14 @@ export class Chunks {
     arena.i32[this.head * 2 + HeadWord.array] = 0;
   }
 
+  /** Offers the chunk at an index, and with the first the array. Returns the next index, or `moveEnd`. */
+  moveChunk(mover: BlockMover, i: number): number {
+    if (i >= this.chunkCount) return moveEnd;
+    if (i === 0) mover.moveAt(this.head * 2 + HeadWord.array);
+    mover.moveAt(this.#placeOf(i));
+    return i + 1;
+  }
+
   get bytesOfChunks(): number {
     let bytes = this.chunkCount === 0 ? 0 : this.arena.capacityBytes(this.#placeOf(0) / 2);
     for (let i = 0; i < this.chunkCount; i++) bytes += this.arena.capacityBytes(this.chunkAt(i));
@@ -217,9 +232,12 @@ export class Chunks {
   #replace(i: number, samples: Samples): void {
     this.insert(i + 1, samples);
     this.removeChunks(i, i + 1);
-    const { times, values } = samples;
+    const { times } = samples;
     const bytes = this.isPlain ? times.length * plainSampleBytes : this.arena.i32[this.chunkAt(i) * 2 + Word.bits]! / 8;
-    if (bytes <= this.chunkBytes * splitFactor) return;
+    if (bytes > this.chunkBytes * splitFactor) this.#halve(i, samples);
+  }
+
+  #halve(i: number, { times, values }: Samples): void {
     const half = times.length >>> 1;
     this.insert(i + 1, { times: times.subarray(0, half), values: values.subarray(0, half) });
     this.insert(i + 2, { times: times.subarray(half), values: values.subarray(half) });

@@ -12,7 +12,7 @@ const write = { flags: ['write', 'denyoom'], keys: 'RW update', argumentTypes } 
 const creates = { ...write, isWeighed: true } as const;
 const adds = { ...write, linkedKeys: 'uses', quickArgc: 32, isWeighed: true } as const;
 const read = { flags: ['readonly'], keys: 'RO access', argumentTypes, linkedKeys: 'uses' } as const;
-const query = { flags: ['readonly'], place: 'every-shard', argumentTypes, tips: ['request_policy:all_shards'] } as const;
+const query = { flags: ['readonly'], place: 'every-shard', argumentTypes, spansNodes: true } as const;
 const twoKeys = [...oneKey('RW update'), ...oneKey('RW update', 2)];
 
 const increment = (name: string, summary: string): FamilyRow => ({
@@ -96,6 +96,11 @@ const rows: Record<string, FamilyRow> = {
     afterTimeout: (words) => words.toSpliced(blockPlaces.find((at) => words[at]?.toLowerCase() === 'block')!, 3),
   },
   'ts.revrange': range('TS.REVRANGE', 'newest'),
+  '_ts.peer': {
+    ...query, flags: ['admin', 'noscript', 'no_multi'], arity: -5, readsAnyKey: true, showsData: true, databases: 'all', since: '8.8.0',
+    summary: 'Answers another node of the cluster about time series. For nodes only.',
+    syntax: '_TS.PEER argument [argument ...] command database slots', complexity: 'As of the command',
+  },
 };
 
 /** RDB files number the aggregators from 1, in this order. */

@@ -1,6 +1,6 @@
 /** TS.NRANGE and TS.NREVRANGE, which join the ranges of several series by time. */
 import type { Call } from '../../commands/call/call.ts';
-import { findWord, integerAt, rejectArity, seriesAt } from './arguments.ts';
+import { findWord, integerAt, readAggregation, rejectArity, seriesAt } from './arguments.ts';
 import * as errors from './errors.ts';
 import { reject } from './errors.ts';
 import { openBucketOf } from './links.ts';
@@ -14,7 +14,11 @@ const valuesMax = 5_000_000;
 export function joinedRanges(call: Call, isReverse: boolean): void {
   const { reply } = call;
   const keyCount = readKeyCount(call);
-  const queries = Array.from({ length: keyCount }, (_, i) => readRangeQuery(call, 2 + keyCount, isReverse, i, keyCount));
+  const common = readRangeQuery(call, 2 + keyCount, isReverse, keyCount);
+  const listsAt = findWord(call, keyCount + 4, 'aggregation');
+  const queries = Array.from({ length: keyCount }, (_, i) => ({
+    ...common, aggregation: common.aggregation && { ...common.aggregation, ...readAggregation(call, listsAt, i, keyCount) },
+  }));
   const widths = queries.map(({ aggregation }) => aggregation?.aggregators.length ?? 1);
   const width = widths.reduce((sum, each) => sum + each);
   const rows = new Map<number, number[]>();
@@ -44,7 +48,6 @@ function readKeyCount(call: Call): number {
   const count = integerAt(call, 1);
   if (!(count > 0)) reject(errors.invalidKeyCount);
   if (call.argc < count + 4) rejectArity(call);
-  if (count * call.argc > valuesMax) reject(errors.tooManyJoinedValues);
   const at = findWord(call, count + 4, 'aggregation');
   if (at === 0) return count;
   let end = at + 1;

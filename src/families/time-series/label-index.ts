@@ -6,6 +6,8 @@
 import { uint32Range } from '../../base/uint32-range.ts';
 import { chargeTo, nobody } from '../../keyspace/accounts.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
+import { ArenaFullError } from '../../memory/arena.ts';
+import type { BlockMover } from '../../memory/block-mover.ts';
 import { OrderedTree } from '../../structures/ordered-tree.ts';
 import { TreeCursor } from '../../structures/tree-cursor.ts';
 import type { Series } from './series.ts';
@@ -40,6 +42,26 @@ export class LabelIndex {
     } finally {
       chargeTo(former);
     }
+  }
+
+  /** Offers the head of a series, and the tree's nodes on the way to its labels. Returns where the head is then. */
+  move({ head, labels }: Series, mover: BlockMover): number {
+    const hashes = this.#hashes(labels);
+    for (const hash of hashes) this.#tree.moveSome(this.#root, mover, this.#tree.rank(this.#root, hash, head));
+    const copy = mover.copy(head);
+    if (copy === 0) return head;
+    const former = chargeTo(nobody);
+    let [kept, dropped] = [copy, head];
+    try {
+      for (const hash of hashes) this.#tree.insert(this.#root, hash, copy);
+    } catch (error) {
+      if (!(error instanceof ArenaFullError)) throw error;
+      [kept, dropped] = [head, copy];
+    }
+    for (const hash of hashes) this.#tree.remove(this.#root, hash, dropped);
+    chargeTo(former);
+    mover.release(dropped);
+    return kept;
   }
 
   /** Returns about how many series have a label. */

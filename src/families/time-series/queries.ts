@@ -1,67 +1,61 @@
 /** TS.QUERYINDEX, TS.QUERYLABELS, TS.MGET, TS.MRANGE and TS.MREVRANGE, which find series by their labels. */
 import type { Call } from '../../commands/call/call.ts';
-import type { ReplyWriter } from '../../protocol/reply-writer.ts';
-import { Aggregate, stateLength } from './aggregate.ts';
-import type { Aggregator } from './family.ts';
 import { aggregatorNamed, findWord, isWord, rejectArity, textsOf } from './arguments.ts';
-import { Sample } from './chunk.ts';
 import * as errors from './errors.ts';
 import { reject } from './errors.ts';
 import { findMatches, labelValue, type Match, parseFilters } from './filters.ts';
+import type { Findings, Found, Groups, LabelChoice } from './findings.ts';
 import { openBucketOf } from './links.ts';
 import { type RangeQuery, readRangeQuery } from './range-query.ts';
-import { expectFewBuckets, readRange } from './range.ts';
-import { newestSample, replyRange, rowWriter } from './read.ts';
-import { replyLabels, replyRow, replyRows, replySample } from './replies.ts';
+import { expectFewBuckets, readRange, type RowSink } from './range.ts';
+import { newestSample } from './read.ts';
 
-/** Returns those of a series's labels that the reply shows. */
-type LabelChoice = (labels: readonly string[]) => readonly (string | undefined)[];
-
-interface Grouping {
-  readonly label: string;
-  readonly reducer: Aggregator;
-}
+/** What each command finds on this node. */
+export const finders: Readonly<Record<string, (call: Call) => Findings>> = {
+  'ts.queryindex': queryIndex, 'ts.querylabels': queryLabels, 'ts.mget': mget,
+  'ts.mrange': (call) => mrange(call, false), 'ts.mrevrange': (call) => mrange(call, true),
+};
 
 /** A group is reduced in memory, with about 100 bytes for each of its times. */
 const groupTimesMax = 5_000_000;
 /** The words that end the names behind SELECTED_LABELS. */
 const optionWords = ['filter', 'latest', 'count', 'align', 'aggregation', 'filter_by_ts', 'filter_by_value', 'groupby', 'reduce', 'withlabels', 'excludeempty'];
 
-export function queryIndex(call: Call): void {
-  const matches = findMatches(call, parseFilters(textsOf(call, 1, call.argc)));
-  call.reply.set(matches.length);
-  for (const { key } of matches) call.reply.bulkLatin1(key);
+function queryIndex(call: Call): Findings {
+  return { form: { kind: 'keys' }, found: findMatches(call, parseFilters(textsOf(call, 1, call.argc))).map(withoutRows) };
 }
 
-export function queryLabels(call: Call): void {
+function withoutRows({ key, labels }: Match): Found {
+  return { key, labels, read: () => 0 };
+}
+
+function queryLabels(call: Call): Findings {
   const wantsValues = isWord(call, 1, 'values');
   if (!wantsValues && !isWord(call, 1, 'labels')) reject(errors.unknownLabelQuery);
   const filterAt = wantsValues ? 3 : 2;
   if (call.argc !== filterAt && !isWord(call, filterAt, 'filter')) rejectArity(call);
   if (call.argc === filterAt + 1) reject(errors.emptyFilter);
   const matches = findMatches(call, call.argc === filterAt ? [] : parseFilters(textsOf(call, filterAt + 1, call.argc)));
-  const name = wantsValues ? call.latin1(2) : undefined;
-  const texts = new Set(matches.flatMap(({ labels }) => (name === undefined ? labels.filter((_, i) => i % 2 === 0) : labelValue(labels, name) ?? [])));
-  call.reply.set(texts.size);
-  for (const text of [...texts].toSorted()) call.reply.bulkLatin1(text);
+  return { form: { kind: 'labels', ...(wantsValues && { valuesOf: call.latin1(2) }) }, found: matches.map(withoutRows) };
 }
 
-export function mget(call: Call): void {
-  const { reply } = call;
+function mget(call: Call): Findings {
   const filterAt = findWord(call, 1, 'filter') || rejectArity(call);
   const shown = readLabelChoice(call, 1);
   const isLatest = findWord(call, 1, 'latest') !== 0;
   const matches = findMatches(call, parseFilters(textsOf(call, filterAt + 1, call.argc)));
-  replyRows(reply, matches.length);
-  for (const { key, labels, series } of matches) {
-    replyRow(reply, key, 2);
-    replyLabels(reply, shown(labels));
-    replySample(reply, newestSample(call, series, isLatest));
-  }
+  const found = matches.map(({ key, labels, series }): Found => ({
+    key, labels,
+    read(sink) {
+      const sample = newestSample(call, series, isLatest);
+      if (sample !== undefined) sink(sample.time, [sample.value]);
+      return sample === undefined ? 0 : 1;
+    },
+  }));
+  return { form: { kind: 'newest', shown }, found };
 }
 
-export function mrange(call: Call, isReverse: boolean): void {
-  const { reply } = call;
+function mrange(call: Call, isReverse: boolean): Findings {
   const query = readRangeQuery(call, 1, isReverse);
   const filterAt = findWord(call, 3, 'filter') || reject(errors.missingFilter);
   const shown = readLabelChoice(call, 3);
@@ -72,55 +66,41 @@ export function mrange(call: Call, isReverse: boolean): void {
   if (excludesEmpty && groupAt !== 0) reject(errors.excludeEmptyWithGroups);
   const texts = textsOf(call, filterAt + 1, groupAt || call.argc);
   const filters = texts.length > 0 ? parseFilters(texts) : reject(errors.missingFilters);
-  const grouping = groupAt === 0 ? undefined : readGrouping(call, groupAt, query);
-  const matches = findMatches(call, filters).filter(({ series }) =>
-    !excludesEmpty || readRange(series, { ...query, count: 1 }, query.isLatest ? openBucketOf(call, series) : undefined, () => undefined) > 0);
+  const groups = groupAt === 0 ? undefined : readGroups(call, groupAt, query, shown);
+  const read = ({ series }: Match, sink: RowSink, asked = query): number =>
+    readRange(series, asked, query.isLatest ? openBucketOf(call, series) : undefined, sink);
+  const matches = findMatches(call, filters).filter((match) => !excludesEmpty || read(match, () => {}, { ...query, count: 1 }) > 0);
   expectFewBuckets(call, matches.map(({ series }) => series), query);
-  if (grouping !== undefined) return replyGroups(call, matches, query, grouping, shown);
-  replyRows(reply, matches.length);
-  for (const { key, labels, series } of matches) {
-    replyRow(reply, key, reply.resp === 3 ? 3 : 2);
-    replyLabels(reply, shown(labels));
-    if (reply.resp === 3) replyList(reply, 'aggregators', query.aggregation?.aggregators ?? []);
-    replyRange(call, series, query);
-  }
-  return undefined;
+  const listed = groups === undefined ? matches : membersOf(matches, groups.label, query);
+  return {
+    form: groups ?? { kind: 'ranges', shown, aggregators: query.aggregation?.aggregators ?? [] },
+    found: listed.map((match) => ({ key: match.key, labels: match.labels, read: (sink) => read(match, sink) })),
+  };
 }
 
 function readLabelChoice(call: Call, first: number): LabelChoice {
   const [wantsAll, at] = [findWord(call, first, 'withlabels') !== 0, findWord(call, first, 'selected_labels')];
-  if (at === 0) return (labels) => (wantsAll ? labels : []);
+  if (at === 0) return wantsAll;
   if (wantsAll) reject(errors.bothLabelOptions);
   const names = textsOf(call, at + 1, Math.min(...optionWords.map((word) => findWord(call, at + 1, word) || call.argc)));
   if (names.length === 0) reject(errors.noSelectedLabels);
-  return (labels) => names.flatMap((name) => [name, labelValue(labels, name)]);
+  return names;
 }
 
-function readGrouping(call: Call, at: number, { aggregation }: RangeQuery): Grouping {
+function readGroups(call: Call, at: number, { aggregation, isReverse, count }: RangeQuery, shown: LabelChoice): Groups {
   if (at + 4 !== call.argc || !isWord(call, at + 2, 'reduce')) rejectArity(call);
   const reducer = aggregatorNamed(call.latin1(at + 3));
   if (reducer === undefined || reducer === 'first' || reducer === 'last' || reducer === 'twa') reject(errors.invalidReducer);
   if (aggregation !== undefined && aggregation.aggregators.length > 1) reject(errors.groupOfSeveralAggregators);
-  return { label: call.latin1(at + 1), reducer };
+  return { kind: 'groups', label: call.latin1(at + 1), reducer, shown, isReverse, count: Math.min(count, Number.MAX_SAFE_INTEGER) };
 }
 
-function replyGroups(call: Call, matches: readonly Match[], query: RangeQuery, { label, reducer }: Grouping, shown: LabelChoice): void {
-  const { reply } = call;
-  const groups = Map.groupBy(matches, ({ labels }) => labelValue(labels, label));
-  const values = [...groups.keys()].filter((value) => value !== undefined).toSorted();
-  if (values.some((value) => timesMax(groups.get(value)!, query) > groupTimesMax)) reject(errors.tooManyGroupTimes);
-  replyRows(reply, values.length);
-  for (const value of values) {
-    const members = groups.get(value)!;
-    const keys = members.map(({ key }) => key);
-    replyRow(reply, `${label}=${value}`, reply.resp === 3 ? 4 : 2);
-    replyLabels(reply, shown(reply.resp === 3 ? [label, value] : [label, value, '__reducer__', reducer, '__source__', keys.join(',')]));
-    if (reply.resp === 3) {
-      replyList(reply, 'reducers', [reducer]);
-      replyList(reply, 'sources', keys);
-    }
-    replyReduced(call, members, query, reducer);
-  }
+/** Returns the matches that have the label. Rejects a query with a group that may be too large. */
+function membersOf(matches: readonly Match[], label: string, query: RangeQuery): Match[] {
+  const members = matches.filter(({ labels }) => labelValue(labels, label) !== undefined);
+  const groups = Map.groupBy(members, ({ labels }) => labelValue(labels, label));
+  if (groups.values().some((group) => timesMax(group, query) > groupTimesMax)) reject(errors.tooManyGroupTimes);
+  return members;
 }
 
 /** Returns a bound on the different times of a group's rows, without reading samples. */
@@ -136,44 +116,4 @@ function timesMax(members: readonly Match[], { from, to, count, aggregation }: R
     rows += Math.min(count, aggregation?.withEmpty === true ? Infinity : samples);
   }
   return Math.min(rows, (Math.min(to, last) - Math.max(from, first)) / (aggregation?.duration ?? 1));
-}
-
-/** Reduces the rows of the same time. The first COUNT rows of a group are among the first COUNT of each member. */
-function replyReduced(call: Call, members: readonly Match[], query: RangeQuery, reducer: Aggregator): void {
-  const [aggregate, sample] = [new Aggregate(reducer), new Sample()];
-  const places = new Map<number, number>();
-  for (const { series } of members) {
-    readRange(series, query, query.isLatest ? openBucketOf(call, series) : undefined, (time, [value]) => {
-      aggregate.at = places.get(time) ?? addPlace(aggregate, places, time);
-      aggregate.add(sample.set(time, value!), time);
-    });
-  }
-  const ascending = Float64Array.from(places.keys()).toSorted();
-  const times = (query.isReverse ? ascending.toReversed() : ascending).subarray(0, query.count);
-  const write = rowWriter(call.reply);
-  call.reply.array(times.length);
-  for (const time of times) {
-    aggregate.at = places.get(time)!;
-    write(time, [aggregate.isEmpty && reducer === 'sum' ? NaN : aggregate.result()]);
-  }
-}
-
-/** Gives a time a state of its own in the aggregate's array, and returns its index. */
-function addPlace(aggregate: Aggregate, places: Map<number, number>, time: number): number {
-  aggregate.at = places.size * stateLength;
-  if (aggregate.at === aggregate.state.length) {
-    const grown = new Float64Array(aggregate.at * 2);
-    grown.set(aggregate.state);
-    aggregate.state = grown;
-  }
-  aggregate.reset();
-  places.set(time, aggregate.at);
-  return aggregate.at;
-}
-
-function replyList(reply: ReplyWriter, name: string, texts: readonly string[]): void {
-  reply.map(1);
-  reply.bulkLatin1(name);
-  reply.array(texts.length);
-  for (const text of texts) reply.bulkLatin1(text);
 }

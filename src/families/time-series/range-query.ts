@@ -26,12 +26,15 @@ export interface Aggregation {
   readonly withEmpty: boolean;
 }
 
-/** Reads the bounds at argument `first`, and the options behind them, for one of `listCount` series that each have aggregators of their own. */
-export function readRangeQuery(call: Call, first: number, isReverse: boolean, list = 0, listCount = 1): RangeQuery {
+/**
+ * Reads the bounds at argument `first`, and the options behind them, for the first of `listCount` series that each have
+ * aggregators of their own.
+ */
+export function readRangeQuery(call: Call, first: number, isReverse: boolean, listCount = 1): RangeQuery {
   const [from, to] = readBounds(call, first);
   const find = (word: string): number => findWord(call, first + 2, word);
   return {
-    from, to, isReverse, isLatest: find('latest') !== 0, count: readCount(call, first + 2, listCount), aggregation: readBuckets(call, first, find, list, listCount),
+    from, to, isReverse, isLatest: find('latest') !== 0, count: readCount(call, first + 2, listCount), aggregation: readBuckets(call, first, find, listCount),
     values: readValues(call, find('filter_by_value')), times: readTimes(call, find('filter_by_ts')),
   };
 }
@@ -48,10 +51,10 @@ function readCount(call: Call, first: number, listCount: number): number {
   return count > 0 ? count : reject(Number.isNaN(count) ? errors.unparsable('COUNT') : errors.invalidCount);
 }
 
-function readBuckets(call: Call, first: number, find: (word: string) => number, list: number, listCount: number): Aggregation | undefined {
+function readBuckets(call: Call, first: number, find: (word: string) => number, listCount: number): Aggregation | undefined {
   const [at, alignAt, emptyAt, positionAt] = [find('aggregation'), find('align'), find('empty'), find('buckettimestamp')];
   if (at === 0) return alignAt === 0 ? undefined : reject(errors.alignWithoutAggregation);
-  const { aggregators, duration } = readAggregation(call, at, list, listCount);
+  const { aggregators, duration } = readAggregation(call, at, 0, listCount);
   const behind = at + listCount + 2;
   if (emptyAt !== 0 && emptyAt !== behind && emptyAt !== behind + 2) reject(errors.misplacedEmpty);
   if (positionAt !== 0 && positionAt !== behind && positionAt !== behind + 1) reject(errors.misplacedBucketTimestamp);

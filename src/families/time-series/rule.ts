@@ -7,6 +7,7 @@
  *           5-    the state of the open bucket (aggregate.ts)
  */
 import { type Arena, Purpose } from '../../memory/arena.ts';
+import type { BlockMover } from '../../memory/block-mover.ts';
 import { Aggregate, bucketStart, stateLength } from './aggregate.ts';
 import { type Aggregator, aggregators } from './family.ts';
 import { freeTexts, loadTexts, slotOfKey, storeTexts } from './texts.ts';
@@ -43,6 +44,15 @@ export class Rule implements RuleTerms {
     arena.f64.set([duration, alignment, noBucket], address + Field.duration);
     rule.open.reset();
     return rule;
+  }
+
+  /** Offers a rule of the list that begins in the word at an Int32 index. Returns false if the list is shorter. */
+  static move({ i32 }: Arena, mover: BlockMover, first: number, rank: number): boolean {
+    let link = first;
+    for (let left = rank; left > 0 && i32[link] !== 0; left--) link = i32[link]! * 2 + Word.next;
+    const rule = mover.moveAt(link);
+    if (rule !== 0) mover.moveAt(rule * 2 + Word.destination);
+    return rule !== 0;
   }
 
   get next(): number {

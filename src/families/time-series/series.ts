@@ -1,5 +1,5 @@
 /**
- * A time series in the arena. Its head never moves, so the label index refers to it.
+ * A time series in the arena. The label index refers to its head.
  *
  *   granule 0-1   the chunks (chunks.ts)
  *           2     its own key, its source's key (texts.ts)
@@ -8,6 +8,7 @@
  *           5-7   the retention in milliseconds, and the two limits of IGNORE
  */
 import { type Arena, Purpose } from '../../memory/arena.ts';
+import type { BlockMover } from '../../memory/block-mover.ts';
 import type { Sample } from './chunk.ts';
 import { Chunks } from './chunks.ts';
 import { Rule, type RuleTerms } from './rule.ts';
@@ -16,6 +17,7 @@ import { freeTexts, loadTexts, storeTexts } from './texts.ts';
 const Word = { key: 4, source: 5, labels: 6, rules: 7, policy: 8 } as const;
 const Field = { retention: 5, ignoredTime: 6, ignoredValue: 7 } as const;
 const headBytes = 64;
+const firstChunkPosition = 2 ** 30;
 const textWords = [Word.key, Word.source, Word.labels];
 
 /** The numbers of RDB files. With `none`, which only old files have, the directive decides. */
@@ -157,6 +159,13 @@ export class Series extends Chunks implements Settings {
     this.open();
     this.#linkBehind(this.rules.find(({ next }) => next === rule.address), rule.next);
     rule.free();
+  }
+
+  /** The positions are the ranks of the rules, and from `firstChunkPosition` on the chunks. */
+  moveSome(mover: BlockMover, position: number): number {
+    if (position >= firstChunkPosition) return firstChunkPosition + this.moveChunk(mover, position - firstChunkPosition);
+    if (position === 0) for (const word of textWords) mover.moveAt(this.head * 2 + word);
+    return Rule.move(this.arena, mover, this.head * 2 + Word.rules, position) ? position + 1 : firstChunkPosition;
   }
 
   free(): void {

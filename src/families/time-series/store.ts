@@ -2,6 +2,7 @@
 import type { Sha1Digest } from '../../base/sha1-digest.ts';
 import { keyLength, keyOffset, setValueAddress, valueAddress } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
+import type { BlockMover } from '../../memory/block-mover.ts';
 import type { FamilyKind } from '../../persistence/rdb/family-codec.ts';
 import type { ModuleReader, ModuleWriter } from '../../persistence/rdb/module-items.ts';
 import { latin1 } from '../../protocol/ascii.ts';
@@ -65,6 +66,14 @@ export class SeriesStore implements FamilyKind {
   /** Returns a view that never opens its entry, whose words serve the freeing by now. */
   #removed(entry: number): Series {
     return new Series(this.#keyspace.arena, valueAddress(this.#keyspace.arena, entry));
+  }
+
+  moveHead(entry: number, mover: BlockMover): void {
+    setValueAddress(this.#keyspace.arena, entry, this.index.move(this.of(entry), mover));
+  }
+
+  moveSome(entry: number, mover: BlockMover, position: number): number {
+    return this.of(entry).moveSome(mover, position);
   }
 
   usedBytes(entry: number): number {

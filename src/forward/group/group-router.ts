@@ -22,7 +22,7 @@ import { Listeners } from './listeners.ts';
 import { endsLettuceHandshake, isApplication, Outage, testsConnection } from './outage.ts';
 import {
   cachingId, countsSubscribers, isForPrimary, isRedirected, isReplicaRead, namesSentinelChannels, selectId, sentinelId,
-  trackingId, trackingModeOf, travelsInTransaction,
+  travelsInTransaction,
 } from './places.ts';
 import { type GroupParts, Primary } from './primary.ts';
 import type { Relay } from './relay.ts';
@@ -38,8 +38,6 @@ export class GroupRouter implements Router {
   readonly #parts: GroupParts;
   readonly #primary: Primary;
   readonly #outage: Outage;
-  /** For clients that redirect invalidations: whether the primary knows the one to whom; false while that is under way. */
-  readonly #targets = new WeakMap<Session, boolean>();
 
   constructor(parts: GroupParts) {
     this.#parts = parts;
@@ -106,8 +104,7 @@ export class GroupRouter implements Router {
     if (!isReady && relay.failure === undefined) relay.signal('needed');
     const { failure } = relay;
     relay.failure = undefined;
-    const hasTargets = isReady && (id === execId ? session.transaction!.commands.every((command) => this.#hasTarget(session, command)) : this.#hasTarget(session, request));
-    return failure ?? (hasTargets ? Wait.nothing : Wait.primary);
+    return failure ?? (isReady ? Wait.nothing : Wait.primary);
   }
 
   ownerOf(): Peer | undefined {
@@ -194,21 +191,6 @@ export class GroupRouter implements Router {
     if (subscriptionChangeOf[id] !== undefined && session.subscriptions !== undefined && !relay.isSubscribed) return mixedSubscriptions;
     if (standing.kind === 'following') return session.modes.redirects && isRedirected[id] === 1 ? redirect(standing.primary.address) : undefined;
     return standing.kind === 'leading' || (standing.kind === 'waiting' && this.#primary.mayWait()) ? undefined : standing.error;
-  }
-
-  /** Whether a primary of an earlier release knows the client to which a command redirects invalidations. If not, it is told. Later ones ask. */
-  #hasTarget(session: Session, request: Request): boolean {
-    const id = request.id !== trackingId || this.#primary.route.isPrimaryRecent ? 0 : trackingModeOf(request, undefined)?.redirectId ?? 0;
-    if (!(id > 0)) return true;
-    const known = this.#targets.get(session);
-    if (known !== undefined) return known && this.#targets.delete(session);
-    const { door } = this.#parts;
-    this.#targets.set(session, false);
-    void door.services.node.doors.ask('bindClient', id).catch(() => {}).then(() => {
-      this.#targets.set(session, true);
-      return door.waiting.over(Wait.primary);
-    });
-    return false;
   }
 }
 

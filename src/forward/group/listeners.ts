@@ -12,13 +12,13 @@ import { track } from '../../commands/connection/client-tracking.ts';
 import { invalidationFor } from '../../door/clients/last-invalidation.ts';
 import type { Session } from '../../door/clients/session.ts';
 import { Wait } from '../../door/clients/wait.ts';
+import { matchesPattern } from '../../messages/matches-pattern.ts';
 import { Message } from '../../messages/message.ts';
 import { MessageEncoder } from '../../messages/message-encoder.ts';
 import { SubscriptionKind, Subscriptions } from '../../messages/subscriptions.ts';
 import { BufferSink } from '../../protocol/buffer-sink.ts';
 import { ReplyWriter } from '../../protocol/reply-writer.ts';
 import { Request } from '../../protocol/request.ts';
-import { Glob } from '../../structures/glob.ts';
 import type { MoveAction } from './client-table.ts';
 import { hearsOnlySentinel, trackingId, trackingWords } from './places.ts';
 import type { Primary } from './primary.ts';
@@ -226,7 +226,8 @@ function hasStateHere({ subscriptions, modes, who }: Session): boolean {
 }
 
 /** Returns the patterns by which a client hears a channel, and undefined for the channel's own name. */
-function namesOf({ channels, patterns }: Subscriptions, channel: string): (Uint8Array | undefined)[] {
-  const matching = [...patterns].map((pattern) => Buffer.from(pattern, 'latin1')).filter((pattern) => new Glob().of(pattern).matches(Buffer.from(channel)));
+function namesOf({ channels, patterns }: Subscriptions, channel: string): (string | undefined)[] {
+  const bytes = Buffer.from(channel);
+  const matching = [...patterns].filter((pattern) => matchesPattern(pattern, bytes, 0, bytes.length));
   return channels.has(channel) ? [undefined, ...matching] : matching;
 }

@@ -146,7 +146,7 @@ export class Relay implements SessionRelay, LinkOwner {
     const { id, connection, modes: { db, resp, noTouch }, who: { name, user }, remoteWatch } = this.#session;
     const keepsWatch = this.#watch !== undefined && this.#watch === remoteWatch;
     const words = ['CLIENT', 'RELAY', route.memberId, id, user, name, db, resp, Number(noTouch), Number(keepsWatch)];
-    if (!this.isOutdated && route.isPrimaryRecent) words.push(connection.peerAddress, Number(resumes));
+    if (!this.isOutdated) words.push(connection.peerAddress, Number(resumes));
     if (!this.isOutdated && route.loadingRevision !== undefined) words.push(route.loadingRevision);
     const count = ++this.#greetingCount;
     return link.ask(encodeWords(words.map((word) => Buffer.from(String(word), 'latin1'))), (result) => {

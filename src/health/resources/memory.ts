@@ -150,13 +150,16 @@ function fullestShard({ info }: Watch): Measurement | [] {
 
 function resident(watch: Watch): Measurement {
   const [bytes, hostBytes] = [watch.now('used_memory_rss'), hostBytesOf(watch)];
+  const roomBytes = watch.now('maxmemory_room');
+  const isRoomFull =
+    roomBytes < (watch.now('maxmemory') || Infinity) && watch.now('used_memory') >= roomBytes * fullShare;
   return {
     text: `the process takes ${bytesText(bytes)} of ${bytesText(hostBytes)}`,
-    finding: ratio(bytes, hostBytes) >= fullShare && {
+    finding: (roomBytes > 0 ? isRoomFull : ratio(bytes, hostBytes) >= fullShare) && {
       code: 'host-memory-full',
       level: 'warning',
       summary: 'the memory of the host or container is nearly used up',
-      remedy: 'The OOM killer may end the process. Lower maxmemory and maxmemory-clients, or add memory.',
+      remedy: 'Keys are evicted or writes refused at this limit. Add memory, or raise maxmemory-process.',
     },
   };
 }

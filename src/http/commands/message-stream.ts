@@ -9,8 +9,10 @@ import type { HttpClient } from '../http-client.ts';
 import { HttpError } from '../http-error.ts';
 import type { Words } from '../http-host.ts';
 import { errorOf, valueOf } from '../replies.ts';
+import { stringOfBytes, wordOfString } from './json-bytes.ts';
 
 const lineBreaks = /\r\n|\r|\n/g;
+const strayBytes = /[\udc80-\udcff]+/gu;
 
 /** Begins to listen with a command, and resolves when one side has gone. Rejects with HttpError if the command fails. */
 export async function streamMessages(client: HttpClient, response: ServerResponse, command: Words): Promise<void> {
@@ -33,12 +35,16 @@ export async function streamMessages(client: HttpClient, response: ServerRespons
     else goOn();
   };
   response.writeHead(200, { 'Content-Type': 'text/event-stream' });
-  client.onPush = (message) => response.write(eventOf([valueOf(message)].flat().map(String)));
+  client.onPush = (message) => response.write(wordOfString(eventOf([valueOf(message)].flat().map(textOf))));
   for (const message of [first!, ...early.splice(0)]) client.onPush(message);
   await over;
   // What a listener has not read would stay in memory for as long as it keeps the connection.
   if (response.writableNeedDrain) response.destroy();
   else response.end();
+}
+
+function textOf(part: unknown): string {
+  return Buffer.isBuffer(part) ? stringOfBytes(part) : String(part);
 }
 
 /** The space behind `data:` is optional, and is only needed where the line itself begins with one. */
@@ -55,10 +61,10 @@ function oneLineEvent(parts: readonly string[]): string {
 
 /** Upstash's clients parse a message as JSON if it is that. So they get the same value from the line as from the message. */
 function oneLine(message: string): string {
-  if (!/[\r\n]/.test(message)) return message;
+  if (!/[\r\n]/.test(message) && message.isWellFormed()) return message;
   try {
     JSON.parse(message);
-    return message.replaceAll(lineBreaks, ' ');
+    return message.replaceAll(lineBreaks, ' ').replaceAll(strayBytes, (bytes) => JSON.stringify(bytes).slice(1, -1));
   } catch {
     return JSON.stringify(message);
   }

@@ -9,6 +9,7 @@
 import { isUtf8 } from 'node:buffer';
 import { HttpError } from '../http-error.ts';
 import type { Words } from '../http-host.ts';
+import { wordOfString } from './json-bytes.ts';
 
 /** The longest JSON that is read. To read it keeps the front door from everybody else; a longer value can be a body by itself. */
 export const jsonBytesMax = 10 * 1024 * 1024;
@@ -67,7 +68,7 @@ function asWritten(_key: string, value: unknown, context?: { readonly source?: s
 function commandOf(words: unknown): Words {
   if (!Array.isArray(words) || words.length === 0) throw malformed();
   return words.map((word: unknown) => {
-    if (typeof word === 'string') return word;
+    if (typeof word === 'string') return wordOfString(word);
     if (typeof word === 'number' || typeof word === 'boolean') return String(word);
     throw malformed();
   });

@@ -1,14 +1,14 @@
 /**
- * Writes replies as JSON, in the form of Upstash's REST API: `{"result": …}`, or `{"error": …}` for an error. Strings are UTF-8, where
- * bytes that are none are lost, or base64; OK stays as it is in both.
+ * Writes replies as JSON, in the form of Upstash's REST API: `{"result": …}`, or `{"error": …}` for an error. Strings
+ * are text (json-bytes.ts) or base64; OK stays as it is in both.
  *
  * The text is made from the RESP2 bytes piece by piece, as the client reads it, so that a large reply is in memory only once.
  */
-import { StringDecoder } from 'node:string_decoder';
 import { errorOf } from '../replies.ts';
+import { stringOfBytes } from './json-bytes.ts';
 
 const CR = 0x0d;
-/** The most bytes of a string that are encoded at once. */
+/** The most bytes of a string that are encoded at once. Base64 needs a multiple of 3. */
 const sliceBytes = 48 * 1024;
 const okReplies = [Buffer.from('+OK\r\n'), Buffer.from('$2\r\nOK\r\n')];
 
@@ -47,10 +47,10 @@ function* valueJson(reply: Buffer, encoding: 'base64' | 'utf8'): Generator<strin
       continue;
     }
     if (type === '$' && length >= 0) {
-      if (length <= sliceBytes) yield JSON.stringify(reply.toString(encoding, at, at + length));
+      if (length <= sliceBytes) yield stringJson(reply.subarray(at, at + length), encoding);
       else yield* longStringJson(reply.subarray(at, at + length), encoding);
       at += length + 2;
-    } else if (type === '+') yield JSON.stringify(reply.toString(encoding, from, to));
+    } else if (type === '+') yield stringJson(reply.subarray(from, to), encoding);
     else if (type === '-') yield JSON.stringify(line);
     // Integers keep their digits, so that those beyond 2^53 stay exact.
     else if (type === ':') yield line;
@@ -63,9 +63,18 @@ function* valueJson(reply: Buffer, encoding: 'base64' | 'utf8'): Generator<strin
   }
 }
 
+function stringJson(bytes: Buffer, encoding: 'base64' | 'utf8'): string {
+  return JSON.stringify(encoding === 'utf8' ? stringOfBytes(bytes) : bytes.toString(encoding));
+}
+
 function* longStringJson(bytes: Buffer, encoding: 'base64' | 'utf8'): Generator<string> {
-  const decoder = new StringDecoder(encoding);
   yield '"';
-  for (let at = 0; at < bytes.length; at += sliceBytes) yield JSON.stringify(decoder.write(bytes.subarray(at, at + sliceBytes))).slice(1, -1);
-  yield JSON.stringify(decoder.end()).slice(1);
+  for (let at = 0; at < bytes.length;) {
+    let end = at + sliceBytes;
+    // A character has up to three bytes that continue it.
+    if (encoding === 'utf8') while (end < at + sliceBytes + 3 && (bytes[end]! & 0xc0) === 0x80) end++;
+    yield stringJson(bytes.subarray(at, end), encoding).slice(1, -1);
+    at = end;
+  }
+  yield '"';
 }

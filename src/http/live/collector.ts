@@ -2,6 +2,7 @@
  * Collects what the live page shows, once a second and once for all viewers, while there are any. Each viewer is sent the parts that its
  * user may see. Nothing here waits for a shard or another node, so the page is on time when those hang.
  */
+import { randomUUID } from 'node:crypto';
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import type { NodeActivity } from '../../health/activity.ts';
@@ -21,7 +22,7 @@ import { historySections, type Reading } from './history.ts';
 import { type Buckets, bucketsOf, latenciesSince } from './latencies.ts';
 import { migrationsOf, type Move } from './moves.ts';
 import { snapshotOf } from './snapshot.ts';
-import { isVisibleKey } from './visible-keys.ts';
+import { visibleLargest } from './visible-keys.ts';
 
 export interface Viewer {
   readonly login: Login;
@@ -48,7 +49,6 @@ const rights = {
   changes: [['ACL', 'LOG']],
   cluster: [['CLUSTER', 'NODES']],
   migrations: [migrationsCommand],
-  write: [['UNLINK', 'any key']],
 } as const;
 
 /** The node in one second. */
@@ -73,6 +73,7 @@ const slowCommandsShown = 8;
 
 export class Collector {
   readonly #host: HttpHost;
+  readonly #process = randomUUID();
   readonly #audiences = new Map<string, Audience>();
   /** The viewers that have been sent the history. */
   readonly #upToDate = new WeakSet<Viewer>();
@@ -182,7 +183,7 @@ export class Collector {
     const seen = members !== undefined && may('figures') && may('cluster') ? watch.look(load, members, migrations) : undefined;
     const named = {
       ...joinedActivity(this.#host.activity.visibleTo(login.user, nodes)),
-      keys: keys && { ...keys, largest: keys.largest.filter(({ db, name }) => isVisibleKey(this.#host.access.find(login.user), db, name)) },
+      keys: keys && { ...keys, largest: visibleLargest(keys.largest, this.#host.access.find(login.user)) },
     };
     const frame = {
       ...Object.fromEntries(Object.entries({ ...parts, ...named }).filter(([part]) => may(part))),
@@ -190,7 +191,9 @@ export class Collector {
       cluster: seen?.picture,
       isMember: members !== undefined,
       databaseCount: members === undefined ? this.#host.config.values.databases : 1,
-      mayWrite: may('write'),
+      // The page reads everything anew when one of these changes.
+      process: this.#process,
+      isServing: !problems.some(({ level }) => level === 'down'),
     };
     const json = JSON.stringify(frame);
     for (const viewer of viewers) {

@@ -54,7 +54,7 @@ export function pointOf(now: Reading, before: Reading): Point {
     atMs: now.atMs, commands, errors: Math.max(0, rate('total_error_replies') - redirects), redirects,
     commandUs: commands === 0 ? null : rate('eventloop_duration_cmd_sum') / commands,
     requestUs: requests === 0 ? null : rateOf(now, before, 'requeststat_total', 'usec') / requests,
-    hitPercent: hits + misses === 0 ? null : (100 * hits) / (hits + misses),
+    hitPercent: hits + misses === 0 ? null : 100 * (hits / (hits + misses)),
     receivedBytes: rate('total_net_input_bytes'), sentBytes: rate('total_net_output_bytes'),
     usedBytes: Number(now.fields.get('used_memory')), keys: sumOfDatabases(now.fields, 'keys'), clients: Number(now.fields.get('connected_clients')),
   };

@@ -5,6 +5,7 @@
  *   db         the database
  *   node       a member's id, or its address as MOVED gives it; '' for this node
  *   commands   each a list of words with one character for each byte, or a line as it is typed for redis-cli
+ *   isDryRun   if true, nothing is executed, and each reply is 1 if the user may execute the command here, or else 0
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { byteText } from '../../base/text-file.ts';
@@ -26,6 +27,7 @@ interface PageRequest {
   readonly db: number;
   readonly node: string;
   readonly commands: readonly Words[];
+  readonly isDryRun: boolean;
   /** Whether each is a line of the console, whose reply is shown as redis-cli would get it. */
   readonly isTyped: readonly boolean[];
 }
@@ -34,31 +36,44 @@ interface PageRequest {
 const noForwarding = ['CLIENT', 'CAPA', 'redirect'];
 /** Commands that a node may allow only from its own host. Another node on that host would lend its address to a remote user. */
 const hostBound = /^(debug |module |config set$)/i;
+/** Dry runs are executed in the node's own name, so no limit for clients bounds them. */
+const dryRunsMax = 1000;
 
 export async function answerPageCommands(host: HttpHost, client: HttpClient, request: IncomingMessage, response: ServerResponse): Promise<void> {
-  const { db, node, commands, isTyped } = requestOf(await readBody(client, request, jsonBytesMax));
+  const asked = requestOf(await readBody(client, request, jsonBytesMax));
+  const replies = await (asked.isDryRun ? dryRun(host, client, asked) : execute(host, client, asked));
+  response.writeHead(200, { 'Content-Type': 'application/octet-stream' });
+  await sendBytes(client, response, replies);
+}
+
+async function dryRun(host: HttpHost, { user }: HttpClient, { db, commands }: PageRequest): Promise<Buffer[]> {
+  if (commands.length > dryRunsMax) throw new HttpError(400, `ERR a dry run has at most ${dryRunsMax} commands`);
+  const rejections = await rejectionsOf(host, user, commands, db);
+  return rejections.map((rejection) => Buffer.from(rejection === undefined ? ':1\r\n' : ':0\r\n'));
+}
+
+async function execute(host: HttpHost, client: HttpClient, asked: PageRequest): Promise<Buffer[]> {
+  const { db, node, commands, isTyped } = asked;
   const member = node === '' ? undefined : await memberNamed(host, node);
   const setup = host.config.values['cluster-forward'] && host.config.values['cluster-enabled'] ? await allowedOf(host, client.user, [noForwarding]) : [];
   const all = [...setup, ...commands];
   const replies = member === undefined || member.flags.includes('myself') ? await executeHere(client, db, all) : await executeOn(member, host, client, all);
-  const shown = replies.slice(setup.length).map((reply, i) =>
+  return replies.slice(setup.length).map((reply, i) =>
     (String(commands[i]![0]).toLowerCase() === 'scan' && !isTyped[i] ? withVisibleKeys(reply, host.access.find(client.user), db) : reply));
-  response.writeHead(200, { 'Content-Type': 'application/octet-stream' });
-  await sendBytes(client, response, shown);
 }
 
 function requestOf(body: Buffer): PageRequest {
   const malformed = new HttpError(400, 'ERR the request has to be JSON with db, node and commands');
-  let parsed: { db?: unknown; node?: unknown; commands?: unknown } | null;
+  let parsed: { db?: unknown; node?: unknown; commands?: unknown; isDryRun?: unknown } | null;
   try {
     parsed = JSON.parse(String(body)) as typeof parsed;
   } catch {
     throw malformed;
   }
-  const { db, node, commands } = parsed ?? {};
+  const { db, node, commands, isDryRun } = parsed ?? {};
   if (typeof db !== 'number' || typeof node !== 'string' || !Array.isArray(commands) || commands.length === 0) throw malformed;
   return {
-    db, node,
+    db, node, isDryRun: isDryRun === true,
     isTyped: commands.map((command) => typeof command === 'string'),
     commands: commands.map((command: unknown) => {
       const words: unknown = typeof command === 'string' ? splitWords(command)?.map(byteText) : command;

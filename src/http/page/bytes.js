@@ -55,6 +55,26 @@ export function exact(bytes, keepsLines = false) {
   return make('span', { class: 'text' }, ...runs.map(({ text, isEscape }) => (isEscape ? make('span', { class: 'escape' }, text) : text)));
 }
 
+/**
+ * Returns a glob pattern for a text field, with `\xNN` for each byte that is no printable UTF-8.
+ * @param {string} pattern
+ */
+export function patternText(pattern) {
+  // Before other characters a backslash has no effect, and it would be taken for the start of `\xNN`.
+  const plain = pattern.replaceAll(/\\(.)/gs, (pair, next) => (/[ -wyz{|}~]/.test(next) ? pair : next));
+  return plain.replaceAll(piece, (part) => (
+    /^[ -~]/.test(part) ? part : printable(part) ?? Array.from(part, (byte) => `\\x${hexOf(byte)}`).join('')));
+}
+
+/**
+ * The reverse of `patternText`.
+ * @param {string} text
+ */
+export function patternOf(text) {
+  return bytesOf(text).replaceAll(/\\(?:x([\da-fA-F]{2})|.)/gs, (pair, code) => (
+    code === undefined ? pair : String.fromCharCode(Number.parseInt(code, 16)).replace(/[*?[\]\\]/, '\\$&')));
+}
+
 /** @param {string} character the bytes of one */
 function printable(character) {
   const text = textOf(character);

@@ -1,28 +1,16 @@
 /** The view of clients: those who sent and received the most, at any member of the group. */
-import { byId, failure, make, note, show, table } from './elements.js';
+import { make, note, table } from './elements.js';
 import { latestFrame } from './live.js';
+import { pollView } from './polled-view.js';
 import { call } from './redis.js';
 import { count, longTime, size } from './units.js';
 
 const clientsShown = 100;
 const periodMs = 2000;
-/** The number of times that the view was opened. Only the last one goes on. */
-let openings = 0;
 
-/** Shows the clients, again and again while the view is open. */
-export async function showClients() {
-  const view = byId('clients');
-  const place = /** @type {Element} */ (view.firstElementChild);
-  const opening = ++openings;
-  const isOpen = () => !view.hidden && opening === openings;
-  while (isOpen()) {
-    try {
-      show(place, draw((await latestFrame()).clients ?? await listClients()));
-    } catch (error) {
-      show(place, [failure(error)]);
-    }
-    await new Promise((resolve) => { setTimeout(resolve, periodMs); });
-  }
+export function showClients() {
+  return pollView('clients', ['CLIENT', 'LIST'], periodMs, async () => (
+    [make('section', {}, ...draw((await latestFrame()).clients ?? await listClients()))]));
 }
 
 /** Resolves with this node's clients, in the form of health/activity.ts. */

@@ -90,7 +90,19 @@ export function note(...children) {
 
 /** @param {unknown} error */
 export function failure(error) {
-  return make('p', { class: 'note failed', role: 'alert' }, /** @type {Error} */ (error).message);
+  return make('p', { class: 'note failed', role: 'alert' }, reasonOf(error));
+}
+
+/**
+ * Returns an error's text. A lack of rights becomes a sentence.
+ * @param {unknown} error
+ */
+export function reasonOf(error) {
+  const { message } = /** @type {Error} */ (error);
+  if (!message.startsWith('NOPERM ')) return message;
+  const command = /'([^']+)' command$/.exec(message)?.[1];
+  if (command !== undefined) return `Your user may not run ${command.toUpperCase().replace('|', ' ')}.`;
+  return `Your user may not use this ${message.includes('database') ? 'database' : 'key in this way'}.`;
 }
 
 /**

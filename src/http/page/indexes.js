@@ -1,29 +1,22 @@
 /** The view of search indexes: what each has indexed, and its fields. */
 import { exact } from './bytes.js';
-import { byId, failure, make, note, show, table } from './elements.js';
-import { call, send } from './redis.js';
+import { failure, make, note, table } from './elements.js';
+import { pollView } from './polled-view.js';
+import { call, lackOfRight, send } from './redis.js';
 import { count, percent } from './units.js';
 import { cell, pairsOf } from './value-parts.js';
 
 const indexesShown = 50;
 const periodMs = 5000;
 const target = { db: 0, node: '' };
-/** The number of times that the view was opened. Only the last one goes on. */
-let openings = 0;
 
-/** Shows the indexes, again and again while the view is open. */
-export async function showIndexes() {
-  const view = byId('indexes');
-  const opening = ++openings;
-  const isOpen = () => !view.hidden && opening === openings;
-  while (isOpen()) {
-    show(view, await drawAll().catch((error) => [make('section', {}, failure(error))]));
-    await new Promise((resolve) => { setTimeout(resolve, periodMs); });
-  }
+export function showIndexes() {
+  return pollView('indexes', ['FT._LIST'], periodMs, drawAll);
 }
 
 /** Resolves with the memory of the indexes that the user may ask about, the largest first. */
 export async function indexSizes() {
+  if (await lackOfRight('FT._LIST') !== undefined) return [];
   /** @type {string[]} */
   const names = (await call(target, 'FT._LIST')).map(String);
   const replies = names.length === 0 ? [] : await send(target, names.map((name) => ['FT.INFO', name]));

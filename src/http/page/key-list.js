@@ -1,12 +1,12 @@
 /** The list of keys that a search finds on every primary, as a tree with type, TTL and size. The arrow keys move in it. */
 import { exact } from './bytes.js';
-import { button, byId, failure, make, note, row, table } from './elements.js';
+import { button, byId, failure, make, note, reasonOf, row, table } from './elements.js';
 import { commonPrefix, rowsAtOnce, rowsOf } from './key-tree.js';
-import { nameOf } from './live.js';
-import { call, send } from './redis.js';
-import { addressOf, currentRoute } from './route.js';
+import { primariesOf } from './live.js';
+import { call, mayExecute, send } from './redis.js';
+import { addressOf, currentRoute, goTo } from './route.js';
 import { typeName } from './types.js';
-import { count, counted, longTime, size } from './units.js';
+import { asOfNow, count, counted, longTime, size } from './units.js';
 
 /**
  * @typedef {import('./key-tree.js').Key} Key
@@ -57,7 +57,9 @@ class KeyList {
   #rows = new Map();
   /** @type {{ node: string, name: string, cursor: string | undefined }[]} A source without a cursor is done. */
   #sources;
+  #failureCount = 0;
   #query;
+  #time = asOfNow();
   #table = table(titles, []);
   #progress = make('div');
   #warnings = make('div');
@@ -71,10 +73,8 @@ class KeyList {
    * @param {any} frame
    */
   constructor(query, { cluster, isMember }) {
-    /** @type {any[]} */
-    const primaries = cluster?.members.filter((/** @type {any} */ member) => member.slotCount > 0) ?? [];
     this.#query = query;
-    this.#sources = primaries.length === 0 ? [{ node: '', name: '', cursor: '0' }] : primaries.map((member) => ({ node: member.id, name: nameOf(member), cursor: '0' }));
+    this.#sources = primariesOf({ cluster }).map((primary) => ({ ...primary, cursor: '0' }));
     if (isMember && cluster === undefined) this.#warnings.append(note('These are the keys of this node alone: your user needs INFO and CLUSTER NODES for the others.'));
     this.#table.hidden = true;
     this.#table.addEventListener('keydown', (event) => this.#move(event));
@@ -87,6 +87,8 @@ class KeyList {
     const isFirst = this.#keys.size === 0;
     const hadFocus = this.#progress.contains(document.activeElement);
     const open = () => this.#sources.filter(({ cursor }) => cursor !== undefined);
+    const maySearch = await mayExecute(this.#query.db, ['SCAN', 0]).catch(() => true);
+    if (!maySearch) return this.#progress.replaceChildren(note('Your user may not run SCAN in this database.'));
     while (open().length > 0 && this.#keys.size < wanted) {
       this.#progress.replaceChildren(note(`Searching: ${counted(this.#keys.size, 'key')} so far …`));
       await Promise.all(open().map((source) => this.#step(source)));
@@ -94,10 +96,15 @@ class KeyList {
     }
     if (isFirst) this.#limits.set(commonPrefix([...this.#keys.values()]), rowsAtOnce);
     this.#draw();
-    const [total, answered] = [this.#sources.length, this.#sources.length - this.#warnings.childElementCount];
+    const [total, answered] = [this.#sources.length, this.#sources.length - this.#failureCount];
+    // The warnings say why nothing is known.
+    if (answered === 0 && this.#keys.size === 0) return this.#progress.replaceChildren();
     const found = counted(this.#keys.size, 'key') + (total === 1 ? '' : ` on ${answered < total ? `${answered} of ` : ''}${total} primaries`);
     const more = button('Search on', () => this.scan());
-    this.#progress.replaceChildren(open().length === 0 ? note(`${found}.`) : note(`${found} so far; there may be more. `, more));
+    const isCut = open().length > 0 || (total === 1 && answered === 0);
+    const text = `${found}${isCut ? ' so far; there may be more' : ''}. `;
+    const buttons = open().length > 0 ? [more] : [];
+    this.#progress.replaceChildren(note(text, ...buttons), note(`The list is ${this.#time}.`));
     if (hadFocus) (more.isConnected ? more : this.#buttonOf(this.#focused))?.focus();
   }
 
@@ -124,7 +131,9 @@ class KeyList {
       for (const name of names) this.#keys.set(name, { name, node });
     } catch (error) {
       source.cursor = undefined;
-      this.#warnings.append(failure(nodeName === '' ? error : new Error(`The keys of ${nodeName} are missing. ${/** @type {Error} */ (error).message}`)));
+      this.#failureCount++;
+      const missing = nodeName === '' ? '' : `The keys of ${nodeName} are missing. `;
+      this.#warnings.append(failure(new Error(missing + reasonOf(error))));
     }
   }
 
@@ -188,7 +197,7 @@ class KeyList {
   #choose(id, item) {
     this.#focus(id, true);
     if ('key' in item) {
-      location.hash = addressOf('keys', { ...currentRoute().options, key: item.key.name });
+      goTo(addressOf('keys', { ...currentRoute().options, key: item.key.name }));
       return;
     }
     if ('hiddenCount' in item) this.#limits.set(item.parent, (this.#limits.get(item.parent) ?? rowsAtOnce) + rowsAtOnce);

@@ -1,13 +1,15 @@
 /** Counts, deletes or expires all keys of a search, as `tessera keys` does. Nothing changes before the count has been confirmed. */
 import { exact } from './bytes.js';
 import { button, byId, failure, make, note } from './elements.js';
-import { call, send } from './redis.js';
-import { counted } from './units.js';
+import { latestFrame, primariesOf } from './live.js';
+import { call, mayExecute, send } from './redis.js';
+import { asOfNow, counted } from './units.js';
 
 /** @typedef {import('./key-list.js').Query} Query */
 
 const scanCount = 1000;
 const usualKeysPerSecond = 10_000;
+const danger = { class: 'danger' };
 /** The sweep that is shown. Another search stops it. */
 let current = new AbortController();
 
@@ -17,61 +19,83 @@ let current = new AbortController();
  * @param {() => void} onChange
  */
 export function offerSweep(query, { cluster, isMember }, onChange) {
-  /** @type {any[]} */
-  const primaries = cluster?.members.filter((/** @type {any} */ member) => member.slotCount > 0) ?? [];
-  const nodes = primaries.length === 0 ? [''] : primaries.map(({ id }) => id);
   current.abort();
-  new Sweep(query, nodes, isMember && cluster === undefined ? 'on this node alone' : `in database ${query.db}`, onChange).offer();
+  const where = isMember && cluster === undefined ? 'on this node alone' : `in database ${query.db}`;
+  new Sweep(query, where, onChange).offer();
 }
 
 class Sweep {
   #query;
-  #nodes;
   #where;
   #onChange;
 
   /**
    * @param {Query} query
-   * @param {string[]} nodes
    * @param {string} where
    * @param {() => void} onChange
    */
-  constructor(query, nodes, where, onChange) {
+  constructor(query, where, onChange) {
     this.#query = query;
-    this.#nodes = nodes;
     this.#where = where;
     this.#onChange = onChange;
   }
 
   /** @param {HTMLElement[]} outcome */
-  offer(...outcome) {
-    showParts(button('Count, delete or expire all …', () => this.#count()), ...outcome);
+  async offer(...outcome) {
+    const start = button('Count all …', () => this.#count());
+    showParts(start, ...outcome);
+    // The pattern stands for its keys, which are not known yet.
+    const rights = await this.#rightsTo([this.#query.match]).catch(() => [false]);
+    if (rights.includes(true)) start.textContent = 'Count, delete or expire all …';
+  }
+
+  /**
+   * Resolves with whether the user may delete these keys, and whether to expire them.
+   * @param {string[]} names
+   */
+  #rightsTo(names) {
+    return Promise.all([['UNLINK'], ['EXPIRE', '1']].map(([command, ...options]) => (
+      mayExecute(this.#query.db, ...names.map((name) => [command, name, ...options])))));
   }
 
   async #count() {
     let total = 0;
-    const ending = await this.#run(() => `Counting: ${counted(total, 'key')} so far`, async (_, names) => { total += names.length; });
+    let rights = [false, false];
+    const ending = await this.#run(() => `Counting: ${counted(total, 'key')} so far`, async (_, names) => {
+      if (total === 0 && names.length > 0) rights = await this.#rightsTo(names.slice(0, scanCount));
+      total += names.length;
+    });
     if (ending === undefined) return;
     if (ending.length > 0) this.offer(...ending);
-    else if (total === 0) this.offer(note('No key matches.'));
-    else this.#ask(total);
+    else if (total === 0) this.offer(note(`No key matches, ${asOfNow()}.`));
+    else if (rights.includes(true)) this.#ask(total, rights);
+    else this.offer(make('p', {}, ...this.#describe(total)));
   }
 
   /** @param {number} total */
-  #ask(total) {
+  #describe(total) {
     const { match, type } = this.#query;
+    const ofType = type === '' ? '' : ` of type ${type}`;
+    return [`${counted(total, 'key')} like `, exact(match), `${ofType} ${this.#where}, ${asOfNow()}.`];
+  }
+
+  /**
+   * @param {number} total
+   * @param {boolean[]} rights
+   */
+  #ask(total, [mayDelete, mayExpire]) {
     const [seconds, rate] = [numberField('seconds', 3600), numberField('rate', usualKeysPerSecond)];
     const keys = counted(total, 'key');
     const remove = () => rate.reportValidity() && this.#change(['UNLINK'], 'deleted', rate.valueAsNumber);
     const expire = () => rate.reportValidity() && seconds.reportValidity() &&
       this.#change(['EXPIRE', String(seconds.valueAsNumber), 'LT'], 'set to expire', rate.valueAsNumber);
+    const expiry = [make('label', {}, 'Seconds to live, at most ', seconds), button(`Expire ${keys}`, expire, danger)];
     showParts(
       button('Cancel', () => this.offer()),
-      make('p', {}, `${keys} like `, exact(match), `${type === '' ? '' : ` of type ${type}`} ${this.#where}. A change cannot be undone.`),
+      make('p', {}, ...this.#describe(total), ' A change cannot be undone.'),
       make('label', {}, 'Keys a second ', rate),
-      button(`Delete ${keys}`, remove, { class: 'danger' }),
-      make('label', {}, 'Seconds to live, at most ', seconds),
-      button(`Expire ${keys}`, expire, { class: 'danger' }),
+      ...(mayDelete ? [button(`Delete ${keys}`, remove, danger)] : []),
+      ...(mayExpire ? expiry : []),
     );
   }
 
@@ -113,7 +137,7 @@ class Sweep {
     const timer = setInterval(() => progress.replaceChildren(`${state()} …`), 200);
     showParts(button('Stop', () => current.abort(new Error('Stopped before the end.'))), progress);
     try {
-      for (const node of this.#nodes) {
+      for (const { node } of primariesOf(await latestFrame())) {
         let cursor = '0';
         do {
           const [next, names] = await call({ db, node }, 'SCAN', cursor, 'MATCH', match, 'COUNT', scanCount, ...(type === '' ? [] : ['TYPE', type]));

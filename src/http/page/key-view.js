@@ -3,9 +3,9 @@ import { exact } from './bytes.js';
 import { button, byId, failure, make, note } from './elements.js';
 import { refreshKey } from './key-list.js';
 import { nameOf } from './live.js';
-import { call, follow } from './redis.js';
+import { call, follow, mayExecute } from './redis.js';
 import { typeName } from './types.js';
-import { count, longTime, size } from './units.js';
+import { asOfNow, count, longTime, size } from './units.js';
 import { drawValue } from './values.js';
 
 /**
@@ -33,14 +33,14 @@ export async function showKey(key, frame) {
     const here = frame.cluster?.members.find((/** @type {any} */ { flags }) => flags.includes('myself'));
     const facts = [
       typeName(String(type)), bytes && size(bytes), ms === -1 && 'no TTL', ms >= 0 && `expires in ${longTime(ms / 1000)} (${count(ms)} ms)`,
-      db !== 0 && `database ${db}`, (node || here) && `on ${node || nameOf(here)}`,
+      db !== 0 && `database ${db}`, (node || here) && `on ${node || nameOf(here)}`, asOfNow(),
     ];
     const actions = make('div', { class: 'actions' }, button('Reload', reload));
     const outcome = make('div', {});
     const change = async (/** @type {string[]} */ ...words) => {
       await call(target, ...words).then(reload, (error) => outcome.replaceChildren(failure(error)));
     };
-    if (frame.mayWrite) actions.append(...changeButtons(name, ms, change));
+    actions.append(...await changeButtons(key, ms, change));
     place.append(note(facts.filter((fact) => fact).join(' · ')), actions, outcome);
     place.append(...await drawValue(String(type), { target, name, bytes }));
   } catch (error) {
@@ -55,11 +55,14 @@ export async function showKey(key, frame) {
 }
 
 /**
- * @param {string} name
+ * Resolves with the buttons for the changes that the user may make.
+ * @param {{ db: number, name: string }} key
  * @param {number} ms the key's TTL
  * @param {(...words: string[]) => Promise<void>} change
  */
-function changeButtons(name, ms, change) {
+async function changeButtons({ db, name }, ms, change) {
+  const commands = [['EXPIRE', name, '1'], ['PERSIST', name], ['UNLINK', name]];
+  const [mayExpire, mayPersist, mayDelete] = await Promise.all(commands.map((words) => mayExecute(db, words)));
   const shown = exact(name).textContent;
   const remove = async () => {
     if (confirm(`Delete ${shown}? This cannot be undone.`)) await change('UNLINK', name);
@@ -69,5 +72,9 @@ function changeButtons(name, ms, change) {
     // A time that is not in the future deletes the key.
     if (seconds) await (Number(seconds) <= 0 ? remove() : change('EXPIRE', name, seconds));
   };
-  return [button('Expire …', expire), ...(ms >= 0 ? [button('Remove TTL', () => change('PERSIST', name))] : []), button('Delete …', remove, { class: 'danger' })];
+  return [
+    mayExpire && button('Expire …', expire),
+    mayPersist && ms >= 0 && button('Remove TTL', () => change('PERSIST', name)),
+    mayDelete && button('Delete …', remove, { class: 'danger' }),
+  ].filter((offered) => offered !== false);
 }

@@ -1,18 +1,18 @@
 /** The view of keys: a search, the keys that it finds, and one of them. All of it follows the page's address. */
-import { bytesOf, textOf } from './bytes.js';
+import { patternOf, patternText } from './bytes.js';
 import { byId, make, note, show } from './elements.js';
-import { markKey, searchKeys } from './key-list.js';
+import { markKey, refreshKey, searchKeys } from './key-list.js';
 import { offerSweep } from './key-sweep.js';
 import { showKey } from './key-view.js';
 import { latestFrame } from './live.js';
-import { addressOf, currentRoute } from './route.js';
+import { addressOf, currentRoute, goTo } from './route.js';
 import { typeNames } from './types.js';
 import { counted } from './units.js';
 
 /** So many databases are listed even if they are empty. */
 const databasesListed = 16;
-/** The search and the key that are shown, as parts of an address. */
-const shown = { search: '', key: '' };
+/** The search that is shown, as a part of an address. */
+let shownSearch = '';
 
 export function prepareKeys() {
   const form = byId('search');
@@ -24,25 +24,26 @@ export function prepareKeys() {
   for (const name of ['db', 'type']) field(name).addEventListener('change', submit);
 }
 
-export async function showKeys() {
+/** @param {boolean} readsAnew */
+export async function showKeys(readsAnew) {
   const frame = await latestFrame();
   const { view, options: { db = '0', match = '*', type = '', key } } = currentRoute();
   if (view !== 'keys') return;
-  const wanted = { search: addressOf('', { db, match, type }), key: addressOf('', { db, key }) };
-  if (wanted.search !== shown.search) {
-    showDatabases(field('db'), frame, Number(db));
-    field('match').value = textOf(match) ?? match;
+  const search = addressOf('', { db, match, type });
+  const query = { db: Number(db), match, type };
+  if (search !== shownSearch) {
+    field('match').value = patternText(match);
     field('type').value = type;
-    const query = { db: Number(db), match, type };
+    offerSweep(query, frame, async () => searchKeys(query, await latestFrame()));
+  }
+  if (search !== shownSearch || readsAnew) {
+    showDatabases(field('db'), frame, Number(db));
     searchKeys(query, frame);
-    offerSweep(query, frame, () => searchKeys(query, frame));
-  }
+  } else if (key !== undefined) refreshKey(key);
+  shownSearch = search;
   markKey(key);
-  if (wanted.key !== shown.key) {
-    if (key === undefined) byId('value').replaceChildren(make('div', {}, note('Choose a key to see its value.')));
-    else void showKey({ db: Number(db), name: key }, frame);
-  }
-  Object.assign(shown, wanted);
+  if (key === undefined) byId('value').replaceChildren(make('div', {}, note('Choose a key to see its value.')));
+  else void showKey({ db: Number(db), name: key }, frame);
 }
 
 /**
@@ -61,12 +62,11 @@ export function showDatabases(select, { databaseCount, figures }, chosen) {
 }
 
 function submit() {
-  const [db, match, type] = [field('db').value, bytesOf(field('match').value), field('type').value];
+  const [db, match, type] = [field('db').value, patternOf(field('match').value), field('type').value];
   const address = addressOf('keys', { db: Number(db) === 0 ? undefined : db, match: match === '*' ? undefined : match || undefined, type: type || undefined });
   // The same search is run again.
-  shown.search = '';
-  if (address === location.hash) void showKeys();
-  else location.hash = address;
+  shownSearch = '';
+  goTo(address);
 }
 
 /** @param {string} name */

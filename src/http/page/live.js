@@ -17,6 +17,18 @@ export async function latestFrame() {
 }
 
 /**
+ * Returns the primaries of the cluster, or else this node. `node` is what a target needs.
+ * @param {any} frame
+ * @returns {{ node: string, name: string }[]}
+ */
+export function primariesOf({ cluster }) {
+  /** @type {any[]} */
+  const primaries = cluster?.members.filter((/** @type {any} */ member) => member.slotCount > 0) ?? [];
+  if (primaries.length === 0) return [{ node: '', name: '' }];
+  return primaries.map((member) => ({ node: member.id, name: nameOf(member) }));
+}
+
+/**
  * Returns a member's `host:port`. A node that is alone does not know its own address.
  * @param {{ address: string }} member
  */

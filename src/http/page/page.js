@@ -1,6 +1,7 @@
 /** Begins the page: takes in the figures that the node sends each second, and changes between the views. */
 import { showClients } from './clients.js';
 import { prepareConsole, showConsole } from './console.js';
+import { keepContact } from './contact.js';
 import { byId, make, show } from './elements.js';
 import { roleIn } from './group.js';
 import { showIndexes } from './indexes.js';
@@ -14,40 +15,50 @@ import { longTime } from './units.js';
 
 /** @typedef {{ level: string, summary: string, evidence?: string, detail: string }} Problem as in health/problem.ts */
 
-/** @type {Record<string, () => unknown>} What opens each view. */
+/**
+ * What shows each view. `readsAnew` is false while the user moves within a view, which may then keep what it has read.
+ * @type {Record<string, (readsAnew: boolean) => unknown>}
+ */
 const views = { overview: () => undefined, keys: showKeys, clients: showClients, console: showConsole, indexes: showIndexes, prefixes: showPrefixes };
 
-/** How long nothing may come before the page says so. A stream may end at any time, and browsers then open another. */
-const silenceMs = 4000;
-
-let source = listen();
-/** @type {ReturnType<typeof setTimeout> | undefined} */
-let silence;
 let nodeName = location.host;
+let shownView = '';
+/**
+ * Tells the node's process and whether it serves; '' without contact. What was read before this has changed is old.
+ * @type {string | undefined}
+ */
+let era;
 
-function listen() {
-  const stream = new EventSource('/page/live');
-  stream.addEventListener('message', ({ data }) => {
-    expectMore();
-    const frame = JSON.parse(data);
-    keepFrame(frame);
-    byId('overview').classList.remove('stale');
-    if (frame.figures !== undefined) showNode(frame.figures.node, roleIn(frame.figures.group));
-    showState(frame.problems ?? [{ level: 'unknown', summary: 'your user may not see the state of the node', detail: 'That needs INFO.' }]);
-    showOverview(frame);
-  });
-  return stream;
+/** @param {import('./contact.js').News} news */
+function takeNews(news) {
+  document.body.classList.toggle('stale', news.kind !== 'frame');
+  if (news.kind !== 'frame') {
+    era = '';
+    showState([problemOf(news)]);
+    return;
+  }
+  const { frame } = news;
+  /** @type {Problem[]} */
+  const problems = frame.problems
+    ?? [{ level: 'unknown', summary: 'your user may not see the state of the node', detail: 'That needs INFO.' }];
+  keepFrame(frame);
+  if (frame.figures !== undefined) showNode(frame.figures.node, roleIn(frame.figures.group));
+  showState(problems);
+  showOverview(frame);
+  const before = era;
+  era = `${frame.process} ${frame.isServing}`;
+  if (before !== undefined && before !== era) views[shownView]?.(true);
 }
 
-function expectMore() {
-  clearTimeout(silence);
-  silence = setTimeout(() => {
-    byId('overview').classList.add('stale');
-    showState([{ level: 'down', summary: 'the node does not answer', detail: 'The figures below are old. The page resumes when the node is back.' }]);
-    // Browsers give up after an answer that is no stream, as from a node that has no room for another client.
-    if (source.readyState === EventSource.CLOSED) source = listen();
-    expectMore();
-  }, silenceMs);
+/**
+ * @param {Exclude<import('./contact.js').News, { kind: 'frame' }>} news
+ * @returns {Problem}
+ */
+function problemOf(news) {
+  const [summary, advice] = news.kind === 'logged-out' ? ['you are not logged in', 'Reload the page to log in.']
+    : news.kind === 'refused' ? ['the node refuses the page', `It says: ${news.reason}`]
+      : ['the node does not answer', 'The page resumes when the node is back.'];
+  return { level: 'down', summary, detail: `What is shown below is old. ${advice}` };
 }
 
 /**
@@ -76,7 +87,9 @@ function changeView() {
     if (view === wanted) link.setAttribute('aria-current', 'page');
     else link.removeAttribute('aria-current');
   }
-  views[wanted]?.();
+  const readsAnew = wanted !== shownView;
+  shownView = wanted;
+  views[wanted]?.(readsAnew);
 }
 
 /**
@@ -95,7 +108,7 @@ function takeShortcut(event) {
   if (event.key === '/') byId('search').querySelector('input')?.focus();
 }
 
-expectMore();
+keepContact(takeNews);
 prepareTiles();
 prepareKeys();
 prepareConsole();

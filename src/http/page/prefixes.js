@@ -3,13 +3,13 @@ import { exact } from './bytes.js';
 import { button, byId, failure, make, note, table } from './elements.js';
 import { indexSizes } from './indexes.js';
 import { latestFrame } from './live.js';
-import { call } from './redis.js';
+import { call, lackOfRight } from './redis.js';
 import { addressOf, currentRoute } from './route.js';
 import { count, counted, percent, size } from './units.js';
 
 /**
  * @typedef {{ keyCount: number, bytes: number, persistentBytes: number, idleBytes: number }} Usage as in observe/prefixes/report.ts
- * @typedef {Usage & { pattern: string, children: Prefix[] }} Prefix
+ * @typedef {Usage & { pattern: string, databases?: number[], children: Prefix[] }} Prefix
  */
 
 const levelsDrawn = 3;
@@ -19,20 +19,19 @@ const leastShare = 0.005;
 /** @type {{ db: string | undefined, report: Promise<any> } | undefined} The last measurement, which serves all levels. */
 let measured;
 
-export async function showPrefixes() {
+/** @param {boolean} readsAnew */
+export async function showPrefixes(readsAnew) {
   const view = byId('prefixes');
   const address = location.hash;
   const { db, under = '*' } = currentRoute().options;
-  if (measured === undefined || measured.db !== db) {
+  if (readsAnew || measured === undefined || measured.db !== db) {
     view.replaceChildren(make('section', {}, note('Measuring …')));
     measured = { db, report: measure(db) };
   }
-  const [report, frame] = [await measured.report.catch((error) => error), await latestFrame()];
-  if (location.hash !== address) return;
-  const again = button('Measure again', () => {
-    measured = undefined;
-    return showPrefixes();
-  });
+  const awaited = measured;
+  const [report, frame] = [await awaited.report.catch((error) => error), await latestFrame()];
+  if (location.hash !== address || measured !== awaited) return;
+  const again = button('Measure again', () => showPrefixes(true));
   const hadFocus = view.contains(document.activeElement);
   const parts = report instanceof Error ? [failure(report)] : drawReport(report, under, db, frame);
   view.replaceChildren(make('section', {}, ...parts, make('div', { class: 'actions' }, again)), ...drawIndexes(report.indexes ?? []));
@@ -41,6 +40,8 @@ export async function showPrefixes() {
 
 /** @param {string | undefined} db */
 async function measure(db) {
+  const lack = await lackOfRight('MEMORY', 'PREFIXES');
+  if (lack !== undefined) throw new Error(lack);
   const reply = await call({ db: 0, node: '' }, 'MEMORY', 'PREFIXES', ...(db === undefined ? [] : ['DB', db]));
   return { ...JSON.parse(reply), time: new Date().toLocaleTimeString(), indexes: await indexSizes().catch(() => []) };
 }
@@ -112,19 +113,37 @@ function drawTable(parent, db) {
   const rows = parent.children.map((child) => [
     make('a', { href: targetOf(child, db) }, exact(child.pattern)),
     ...cellsOf(child),
-    make('a', { href: addressOf('keys', { db, match: child.pattern }) }, 'list'),
+    make('span', {}, ...listLinks(child)),
   ]);
   if (rest.bytes >= leastShare * parent.bytes) rows.push(['other keys', ...cellsOf(rest), '']);
   return table(['Prefix', 'Memory>', 'Share>', 'Keys>', 'No expiry>', 'Idle>', '>'], rows);
 }
 
 /**
- * A prefix leads to its next level, and the last one to its keys.
+ * Returns a link to the keys of a prefix for each database that has some.
+ * @param {Prefix} prefix
+ */
+function listLinks({ pattern, databases }) {
+  if (databases === undefined) return [make('a', { href: listAddress(pattern, 0) }, 'list')];
+  const links = databases.map((db, i) => make('a', { href: listAddress(pattern, db) }, i === 0 ? `list in ${db}` : db));
+  return links.flatMap((link) => [', ', link]).slice(1);
+}
+
+/**
+ * @param {string} match
+ * @param {number} db
+ */
+function listAddress(match, db) {
+  return addressOf('keys', { db: db === 0 ? undefined : String(db), match });
+}
+
+/**
+ * A prefix leads to its next level, and the last one to its keys in the database where they take most.
  * @param {Prefix} prefix
  * @param {string | undefined} db
  */
-function targetOf({ pattern, children }, db) {
-  return children.length === 0 ? addressOf('keys', { db, match: pattern }) : addressOf('prefixes', { db, under: pattern });
+function targetOf({ pattern, databases = [0], children }, db) {
+  return children.length === 0 ? listAddress(pattern, databases[0]) : addressOf('prefixes', { db, under: pattern });
 }
 
 /** @param {{ name: string, bytes: number, documentCount: number }[]} indexes */

@@ -1,4 +1,5 @@
 /** Executes commands in the name of the page's user (live/page-commands.ts). Strings have one character for each byte. */
+import { request, unanswered } from './contact.js';
 
 /** A reply such as OK, as opposed to stored bytes. */
 export class Status {
@@ -26,12 +27,40 @@ const redirectsMax = 3;
  * @param {Command[]} commands
  * @returns {Promise<Reply[]>}
  */
-export async function send({ db, node, signal }, commands) {
-  const body = JSON.stringify({ db, node, commands: commands.map((command) => (typeof command === 'string' ? command : command.map(String))) });
-  const response = await fetch('/page/commands', { method: 'POST', headers: { 'Content-Type': 'application/json' }, body, signal })
-    .catch(() => { throw new Error(signal?.aborted ? 'Interrupted.' : 'The node does not answer.'); });
-  if (!response.ok) throw new Error((await response.json()).error);
-  return parseReplies(new Uint8Array(await response.arrayBuffer()));
+export function send(target, commands) {
+  return post(target, commands, false);
+}
+
+/**
+ * Resolves with whether the user may execute all of these commands. None is executed, and none counts as denied.
+ * @param {number} db
+ * @param {Command[]} commands
+ */
+export async function mayExecute(db, ...commands) {
+  return (await post({ db, node: '' }, commands, true)).every((reply) => reply === 1n);
+}
+
+/**
+ * Resolves with why the user may not execute a command, or with undefined.
+ * @param {string[]} words
+ */
+export async function lackOfRight(...words) {
+  // Without an answer, the command itself will tell what is wrong.
+  const isAllowed = await mayExecute(0, words).catch(() => true);
+  return isAllowed ? undefined : `Your user may not run ${words.join(' ')}.`;
+}
+
+/**
+ * @param {Target} target
+ * @param {Command[]} commands
+ * @param {boolean} isDryRun
+ */
+async function post({ db, node, signal }, commands, isDryRun) {
+  const lines = commands.map((command) => (typeof command === 'string' ? command : command.map(String)));
+  const headers = { 'Content-Type': 'application/json' };
+  const body = JSON.stringify({ db, node, commands: lines, isDryRun });
+  const response = await request('/page/commands', { method: 'POST', headers, body, signal });
+  return parseReplies(new Uint8Array(await response.arrayBuffer().catch(() => { throw unanswered(signal); })));
 }
 
 /**

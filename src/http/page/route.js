@@ -21,6 +21,15 @@ export function addressOf(view, options) {
   return `#${view}${pairs.length === 0 ? '' : '?'}${pairs.join('&')}`;
 }
 
+/**
+ * Shows an address, also if it is the present one.
+ * @param {string} address
+ */
+export function goTo(address) {
+  if (address === location.hash) dispatchEvent(new HashChangeEvent('hashchange'));
+  else location.hash = address;
+}
+
 /** @param {{ db: number, name: string }} key */
 export function keyLink({ db, name }) {
   const link = make('a', { href: addressOf('keys', { db: db === 0 ? undefined : String(db), key: name }) }, exact(name));

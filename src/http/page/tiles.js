@@ -34,7 +34,7 @@ const tiles = [
     remark: ({ figures: { expiring, memory } }) => `${count(expiring)} with a TTL${memory.evictedPerSecond > 0 ? `, ${rate(memory.evictedPerSecond)} evicted a second` : ''}`,
   },
   {
-    title: 'Hit rate', value: (point) => point.hitPercent, format: (value) => `${Math.floor(value)}%`,
+    title: 'Hit rate', value: (point) => point.hitPercent, format: (value) => `${Math.floor(value + 1e-9)}%`,
     remark: ({ figures: { point } }) => (point.hitPercent === null ? 'no reads executed' : 'reads that find their key'),
   },
   {

@@ -65,6 +65,11 @@ export function longTime(seconds) {
   return counted(Math.max(0, Math.round(seconds / length)), name);
 }
 
+/** Returns the words for the time at which something is read. */
+export function asOfNow() {
+  return `as of ${new Date().toLocaleString()}`;
+}
+
 /**
  * Returns the local time of day for a chart's axis, with seconds if the chart spans only some minutes.
  * @param {number} ms since 1970

@@ -1,7 +1,7 @@
 /** Reads and draws the value of a key, for each type. */
 import { bytesOf } from './bytes.js';
 import { seriesChart } from './charts.js';
-import { button, failure, make, note, table } from './elements.js';
+import { button, failure, make, note, reasonOf, table } from './elements.js';
 import { call, follow } from './redis.js';
 import { size } from './units.js';
 import { cell, factTable, pagedBytes, pagedTable, pairsOf } from './value-parts.js';
@@ -175,7 +175,7 @@ function lookUp({ ask }, command, describe) {
   const answer = make('output');
   const submit = async (/** @type {Event} */ event) => {
     event.preventDefault();
-    answer.textContent = await ask(command, bytesOf(item.value)).then(describe, (error) => error.message);
+    answer.textContent = await ask(command, bytesOf(item.value)).then(describe, reasonOf);
   };
   return make('form', { class: 'search', submit }, make('label', {}, 'Item', item), make('button', {}, 'Look up'), answer);
 }

@@ -341,10 +341,9 @@ export class Hashes implements ExpiringKind {
     if (this.length(entry) > this.#limits.hashMaxListpackEntries) this.#convert(entry);
   }
 
-  /** Gives an entry without a value the listpack that it had before it was compressed, whatever the limits are now. */
-  takeBack(entry: number, listpack: Uint8Array): void {
-    setValueAddress(this.#arena, entry, this.#compact.fromBytes(listpack, 0, listpack.length));
-    setEncoding(this.#arena, entry, HashEncoding.listpack);
+  /** Makes a compact hash a table, whatever the limits are. Throws ArenaFullError. */
+  makeTable(entry: number): void {
+    this.#convert(entry);
   }
 
   /** Gives an entry without a value a copy of a hash that `from`, maybe of another shard, has at `source`. Throws ArenaFullError. */

@@ -21,7 +21,14 @@ export class Trimming {
   readonly firstKept = new StreamId();
 }
 
-/** Trims the stream and returns the number of entries that went. It never fails. */
+/**
+ * Throws ArenaFullError unless there is room for a trimming. Only entries that stay make it change more than one node.
+ */
+export function assureRoomToTrim(streams: Streams, head: number, { references }: Trimming): void {
+  if (references === 'acked') streams.assureRoomToRemove(head, streams.nodeCount(head));
+}
+
+/** Trims the stream and returns the number of entries that went. `assureRoomToTrim` has to come before any change. */
 export function trimStream(streams: Streams, head: number, trimming: Trimming): number {
   let removed = 0;
   let node = streams.firstNode(head);

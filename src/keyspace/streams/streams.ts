@@ -6,11 +6,12 @@
  * ArenaFullError all is as before.
  */
 import { uint32Range } from '../../base/uint32-range.ts';
-import type { Arena } from '../../memory/arena.ts';
+import { type Arena, ArenaFullError } from '../../memory/arena.ts';
 import { type BlockMover, moveEnd } from '../../memory/block-mover.ts';
 import { Purpose } from '../../memory/arena.ts';
 import { IdOrder } from '../../structures/id-order.ts';
 import { OrderedTree } from '../../structures/ordered-tree.ts';
+import { nodeBytesMax, plainEndNodes } from '../../structures/packed-node.ts';
 import { StreamEntry } from '../../structures/stream-entry.ts';
 import { StreamId } from '../../structures/stream-id.ts';
 import { StreamNodes, type NewEntry } from '../../structures/stream-nodes.ts';
@@ -27,6 +28,8 @@ import { StreamGroups } from './stream-groups.ts';
 
 /** The most bytes of a node, and of an entry's fields and values together. */
 export const ENTRY_BYTES_MAX = 2 ** 30;
+/** It takes as long to pass so many compressed nodes as to compress one. */
+const passedNodesMax = 64;
 
 export class Streams implements ValueKind {
   readonly arena: Arena;
@@ -131,6 +134,19 @@ export class Streams implements ValueKind {
     return 'stream';
   }
 
+  /** The positions are the ranks of the nodes. */
+  compressSome(entry: number, position: number): number {
+    const head = this.headOf(entry);
+    const count = this.nodeCount(head);
+    let rank = position;
+    while (rank < Math.min(count, position + passedNodesMax) && !this.#packAt(head, rank++));
+    return rank < count ? rank : -1;
+  }
+
+  savedBytes(entry: number): number {
+    return this.#savedBytesOf(this.headOf(entry));
+  }
+
   // Facts.
 
   nodeCount(head: number): number {
@@ -188,6 +204,16 @@ export class Streams implements ValueKind {
 
   // Changes.
 
+  /**
+   * Throws ArenaFullError unless entries can be removed from so many nodes, which have to be expanded for that. A
+   * command asks before its first change.
+   */
+  assureRoomToRemove(head: number, nodeCount: number): void {
+    if (this.arena.hasRoom(nodeCount * nodeBytesMax)) return;
+    const bytes = this.#savedBytesOf(head);
+    if (bytes > 0 && !this.arena.hasRoom(bytes)) throw new ArenaFullError(bytes);
+  }
+
   /** Appends an entry whose id is above all others; its fields and values have `argumentBytes` together. */
   add(head: number, entry: NewEntry, argumentBytes: number): void {
     const { arena, nodes } = this;
@@ -198,6 +224,7 @@ export class Streams implements ValueKind {
     if (tail === 0 || this.#isFull(tail, argumentBytes)) {
       node = this.#addNode(head, tail, entry);
     } else {
+      nodes.expand(node);
       hasSameFields = nodes.hasFields(node, entry);
       nodes.reserve(node, entry, hasSameFields);
     }
@@ -218,6 +245,8 @@ export class Streams implements ValueKind {
     this.#tree.append(root, this.#id.ms, node);
     this.arena.i32[head * 2 + HeadWord.tail] = node;
     this.arena.i32[head * 2 + HeadWord.radixNodes]! += this.#radixNodes.shareOf(root, node);
+    const rank = this.nodeCount(head) - 1 - plainEndNodes;
+    if (rank >= plainEndNodes && this.#limits.valueCompression === 1) this.#packAt(head, rank);
   }
 
   /**
@@ -295,6 +324,23 @@ export class Streams implements ValueKind {
     this.nodes.open(node, this.#entry);
     this.#entry.readBefore(this.#entry.endPosition);
     out.copy(this.#entry.id);
+  }
+
+  /** Returns false if the node is compressed already. */
+  #packAt(head: number, rank: number): boolean {
+    this.#nodeCursor.moveTo(head * 2 + HeadWord.nodes, rank);
+    if (this.nodes.isPacked(this.#nodeCursor.ref)) return false;
+    this.nodes.pack(this.#nodeCursor.ref);
+    return true;
+  }
+
+  #savedBytesOf(head: number): number {
+    const { nodes } = this;
+    let bytes = 0;
+    this.forEachNode(head, (node) => {
+      if (nodes.isPacked(node)) bytes += nodes.totalBytes(node) - this.arena.capacityBytes(nodes.listpackOf(node));
+    });
+    return bytes;
   }
 
   #newCursor(): StreamCursor {

@@ -109,7 +109,10 @@ export interface InfoSource {
     readonly keyspaces: readonly ShardKeys[];
     readonly stats: readonly ShardStats[];
     readonly links: readonly ShardRings[];
-    readonly control: { readonly scripts: ScriptFigures };
+    readonly control: {
+      readonly scripts: ScriptFigures;
+      readonly memory: { readonly process: { readonly roomBytes: ArrayLike<number> } };
+    };
   };
   /** Counters of commands that were executed by the door, and of the door's own thread. */
   readonly stats: ShardStats;

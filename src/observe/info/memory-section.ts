@@ -2,6 +2,8 @@
  * Writes the section `memory` of INFO. `used_memory` is what the shards' arenas hold, which maxmemory limits; `used_memory_rss`
  * is the memory of the whole process.
  */
+import { helperHeaps } from '../../base/helper-heaps.ts';
+import { processLimitBytes } from '../../base/host-limits.ts';
 import { formatBytesHuman } from '../../base/memory-size.ts';
 import { memoryReturn } from '../../base/system-memory.ts';
 import { Counter } from '../../channel/shard-stats.ts';
@@ -37,6 +39,8 @@ export function memoryFields(context: InfoContext): readonly Field[] {
     ...scriptFields(source),
     ...withHuman('maxmemory', values.maxmemory),
     ['maxmemory_policy', policyOf(context, context.db)],
+    ['maxmemory_process', processLimitBytes(values['maxmemory-process'])],
+    ['maxmemory_room', source.pool.control.memory.process.roomBytes[0]!],
     ...compressionFields(context),
     ...coldFields(context),
     ['allocator_frag_ratio', hundredths(reservedBytes / usedBytes)],
@@ -73,14 +77,21 @@ export function memoryFields(context: InfoContext): readonly Field[] {
  */
 function processFields({ source, process, nowMs }: InfoContext, overheadBytes: number): readonly Field[] {
   process.heap.get(nowMs);
+  process.helpers.get(nowMs);
   const { fileBytes } = process.memory.get(nowMs);
+  const allocatedBytes = process.allocatedBytes.get(nowMs);
+  const bufferBytes = counted(source, Counter.bufferBytes) + helperHeaps('bufferBytes');
   const parts: (readonly [string, number])[] = [
-    ['mem_process_heaps', counted(source, Counter.heapResidentBytes)],
-    ['mem_process_buffers', counted(source, Counter.bufferBytes)],
+    ['mem_process_heaps', counted(source, Counter.heapResidentBytes) + helperHeaps('heapBytes')],
+    ['mem_process_buffers', bufferBytes],
   ];
   if (memoryReturn() !== undefined) parts.push(['mem_process_rings', counted(source, Counter.ringBytes)]);
   if (fileBytes !== undefined) parts.push(['mem_process_program', fileBytes]);
-  return [...parts, ['mem_process_other', Math.max(0, parts.reduce((left, [, bytes]) => left - bytes, overheadBytes))]];
+  const leftBytes = (): number => Math.max(0, parts.reduce((left, [, bytes]) => left - bytes, overheadBytes));
+  // The allocator's blocks include all but large buffers, and pages that nobody has touched, which are not resident.
+  const runtimeBytes = Math.min(leftBytes(), Math.max(0, (allocatedBytes ?? 0) - bufferBytes));
+  if (allocatedBytes !== undefined) parts.push(['mem_process_runtime', runtimeBytes]);
+  return [...parts, ['mem_process_other', leftBytes()]];
 }
 
 /**

@@ -44,10 +44,10 @@ async function divide(readings: readonly Reading[], stem: string, level: number,
     if (named.has(segment) && (goesOn || !isCut)) (goesOn ? prefixed : whole).add(segment, reading);
     else if (goesOn && separator !== '') starred.add(separator, reading);
   });
-  const prefixes = Array.from(whole, ([segment, own]): Prefix => ({ pattern: stem + escaped(segment), ...usageOf(own), children: [] }));
+  const prefixes = Array.from(whole, ([segment, own]): Prefix => ({ pattern: stem + escaped(segment), ...factsOf(own), children: [] }));
   for (const [segment, own] of prefixed) {
     const longer = stem + escaped(segment);
-    prefixes.push({ pattern: `${longer}*`, ...usageOf(own), children: await divide(own, longer, level + 1, leastBytes, pause) });
+    prefixes.push({ pattern: `${longer}*`, ...factsOf(own), children: await divide(own, longer, level + 1, leastBytes, pause) });
   }
   for (const [separator, own] of starred) prefixes.push(...await divide(own, `${stem}*${separator}`, level + 1, leastBytes, pause));
   return prefixes.toSorted((a, b) => b.bytes - a.bytes);
@@ -85,6 +85,13 @@ function nextSegment({ key: { name }, separator, at }: Reading): string {
 
 function escaped(segment: string): string {
   return segment.replaceAll(/[*?[\]\\]/g, String.raw`\$&`);
+}
+
+function factsOf(readings: readonly Reading[]): Omit<Prefix, 'pattern' | 'children'> {
+  const sums = new Map<number, number>();
+  for (const { key: { db, weight, bytes } } of readings) sums.set(db, (sums.get(db) ?? 0) + weight * bytes);
+  const databases = [...sums.keys()].toSorted((a, b) => sums.get(b)! - sums.get(a)!);
+  return { ...usageOf(readings), ...(databases.some((db) => db !== 0) && { databases }) };
 }
 
 function usageOf(readings: readonly Reading[]): Usage {

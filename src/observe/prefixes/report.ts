@@ -12,6 +12,8 @@ export interface Usage {
 export interface Prefix extends Usage {
   /** A glob pattern such as `user:*:cart`. Its stars do not stand for what a sibling names. */
   readonly pattern: string;
+  /** The databases of its keys, that with the most bytes first. Absent if all are in database 0. */
+  readonly databases?: readonly number[];
   /** The largest comes first. They need not add up to the whole. */
   readonly children: readonly Prefix[];
 }
@@ -24,6 +26,7 @@ export interface PrefixReport extends Usage {
 }
 
 export interface SampledKey {
+  readonly db: number;
   readonly name: string;
   /** Whether the name is longer than what is given of it. */
   readonly isCut: boolean;

@@ -1,23 +1,33 @@
 /**
- * When the consumers of a stream were last active. The RDB type that redis-server 7.0 reads has no room for these times, so a stream that
- * is serialized only to be copied, or to go cold, takes them along beside its value. In a cold record they come first:
+ * When the consumers of a stream were last active. The RDB type that redis-server 7.0 reads has no room for these
+ * times, so they stand beside the value, where other servers pass over them: behind it in a payload, and in a fact
+ * before its key in a file. In a cold record they come first.
  *
- *   0xff | int64 count | count × int64 time | the value
+ *   0xff | int64 count | count × int64 time
  */
-import { typeOf, ValueType } from '../../keyspace/entry.ts';
+import { isCold, typeOfKey, ValueType } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
+import { readCold } from '../../keyspace/read-cold.ts';
 import { ConsumerWord, readLong64, writeLong64 } from '../../keyspace/streams/group-records.ts';
 import { TreeCursor } from '../../structures/tree-cursor.ts';
+import type { RdbReader } from './rdb-reader.ts';
 import type { RdbWriter } from './rdb-writer.ts';
 
 /** No type of value has this number. */
 const timesMark = 0xff;
 const timeBytes = 8;
 const timesAt = 1 + timeBytes;
+const none: readonly bigint[] = [];
 
-/** Returns the times of all consumers of all groups, in order; none for a value that is no stream. */
-export function activeTimesOf(keyspace: Keyspace, entry: number): bigint[] {
-  return timeWords(keyspace, entry).map((at) => readLong64(keyspace.arena.i32, at));
+/** Returns the times of all consumers of all groups, in order; none if each was active when it was last seen. */
+export function activeTimesOf(keyspace: Keyspace, entry: number): readonly bigint[] {
+  const { arena } = keyspace;
+  if (typeOfKey(arena, entry) !== ValueType.stream) return none;
+  if (isCold(arena, entry)) return splitColdRecord(readCold(keyspace, entry)).times;
+  const words = timeWords(keyspace, entry);
+  const times = words.map((at) => readLong64(arena.i32, at));
+  const seenTimes = words.map((at) => readLong64(arena.i32, at - ConsumerWord.activeAt + ConsumerWord.seenAt));
+  return times.every((time, i) => time === seenTimes[i]) ? none : times;
 }
 
 /** Gives the consumers of a stream the `times` of the stream that it was made of. */
@@ -26,7 +36,17 @@ export function setActiveTimes(keyspace: Keyspace, entry: number, times: readonl
   for (const [i, at] of timeWords(keyspace, entry).entries()) writeLong64(keyspace.arena.i32, at, times[i]!);
 }
 
-/** Begins a cold record with the times, if there are any. */
+/** Takes the rest of a payload for the times of the stream that was made of it, if it has their form. */
+export function readActiveTimes(reader: RdbReader, keyspace: Keyspace, entry: number): void {
+  const rest = Buffer.from(reader.bytes.subarray(reader.pos, reader.end));
+  const count = timeWords(keyspace, entry).length;
+  if (rest.length !== timesAt + count * timeBytes || rest[0] !== timesMark) return;
+  if (rest.readBigInt64LE(1) !== BigInt(count)) return;
+  setActiveTimes(keyspace, entry, splitColdRecord(rest).times);
+  reader.pos = reader.end;
+}
+
+/** Writes nothing without times. */
 export function writeActiveTimes(writer: RdbWriter, times: readonly bigint[]): void {
   if (times.length === 0) return;
   writer.byte(timesMark);
@@ -42,7 +62,6 @@ export function splitColdRecord(record: Buffer): { readonly times: readonly bigi
 
 /** Returns where the times are in the arena's `i32`. */
 function timeWords({ arena, streams }: Keyspace, entry: number): number[] {
-  if (typeOf(arena, entry) !== ValueType.stream) return [];
   const words: number[] = [];
   const [group, consumer] = [new TreeCursor(arena), new TreeCursor(arena)];
   for (let hasGroup = streams.groups.first(streams.headOf(entry), group); hasGroup; hasGroup = group.next()) {

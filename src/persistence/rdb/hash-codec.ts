@@ -72,7 +72,8 @@ export const hashCodec: TypeCodec = {
   },
 };
 
-function writeFields(writer: RdbWriter, { hashes }: Keyspace, entry: number, earliest: number): void {
+/** Writes the fields one by one, as those of a table are. */
+export function writeFields(writer: RdbWriter, { hashes }: Keyspace, entry: number, earliest: number): void {
   const expires = earliest !== Infinity;
   writer.byte(expires ? RdbType.hashMetadata : RdbType.hash);
   if (expires) writer.int64(BigInt(earliest));

@@ -24,6 +24,10 @@ export const versionFact = 'tessera-indexes-version';
 /** A module's record is marked as one from before or from behind the keys. Redis goes by the mark, wherever the record stands. */
 const [beforeKeys, behindKeys] = [1, 2];
 
+export function isDefinitionsName(name: string): boolean {
+  return name === indexFacts?.name || name === indexFacts?.dictionaries.name;
+}
+
 export function isDefinitionsId(id: bigint): boolean {
   const version = moduleVersion(id);
   return [indexFacts, indexFacts?.dictionaries].some((facts) => moduleName(id) === facts?.name && version >= facts.versions.oldest && version <= facts.versions.newest);

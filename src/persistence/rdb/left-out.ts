@@ -1,6 +1,6 @@
 /** What is not taken over from a file: data of modules beside the values, and keys whose values cannot be read. */
 export class LeftOut {
-  /** Whether keys whose values cannot be read are left out (skip-unreadable-keys). Otherwise they keep the file from being loaded. */
+  /** Whether what cannot be read is left out (skip-unreadable-keys). Otherwise it keeps the file from being loaded. */
   readonly takesRest: boolean;
   /** Modules that have left something in the file beside values. */
   readonly modules = new Set<string>();

@@ -64,7 +64,7 @@ export function skipAuxiliaryData(scanner: RdbScanner): boolean {
 export function skipModuleData(scanner: RdbScanner): void {
   for (let kind = scanner.count(); kind !== 0; kind = scanner.count()) {
     const shape = shapes[kind];
-    if (shape === undefined) throw scanner.damaged('the data of a module has a form that is not known');
+    if (shape === undefined) throw scanner.malformed('the data of a module has a form that is not known');
     scanner.skip(shape);
   }
 }

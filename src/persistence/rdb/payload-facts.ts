@@ -2,11 +2,12 @@
 import { createHash } from 'node:crypto';
 import { Dictionaries } from '../../cold/dictionaries.ts';
 import { DictionaryTrainer } from '../../cold/dictionary-trainer.ts';
+import { prefixFor } from '../../keyspace/common-prefix.ts';
 import { Keyspace, slotCount } from '../../keyspace/keyspace.ts';
 import { Arena } from '../../memory/arena.ts';
 import { chargeTo } from '../../memory/payer.ts';
 import { KeyHash } from '../../structures/key-hash.ts';
-import { compressValue, mayCompress } from '../compress-value.ts';
+import { compressNodes, compressValue, mayCompress, mayCompressNodes, shortenKey } from '../compress-value.ts';
 import { BadFormatError } from './bad-format.ts';
 import { doubleMark, stringMark } from './module-data.ts';
 import { RdbReader } from './rdb-reader.ts';
@@ -43,8 +44,8 @@ export class PayloadScale {
       const entry = restorePayload(payload, 0, payload.length, { keyspace, db: 0, slot: 0, key, keyAt: 0, keyBytes: key.length, expiry: expires ? 1 : 'none', old: 0 });
       if (entry === 0) return 0;
       const bytes = keyspace.entryBytes(entry);
-      if (mayCompress(keyspace, entry)) compressValue(keyspace, 0, 0, entry, { usesDictionary: true });
-      this.savedBytes += keyspace.compressed.figure('savedBytes');
+      this.#compress(entry);
+      this.savedBytes += bytes - keyspace.entryBytes(keyspace.find(0, 0, key, 0, key.length));
       keyspace.remove(0, 0, keyspace.find(0, 0, key, 0, key.length));
       keyspace.unlinked.freeAll();
       return bytes;
@@ -54,6 +55,14 @@ export class PayloadScale {
     } finally {
       chargeTo(former);
     }
+  }
+
+  #compress(entry: number): void {
+    const keyspace = this.#keyspace;
+    if (mayCompressNodes(keyspace, entry)) for (let at = 0; at >= 0;) at = compressNodes(keyspace, 0, entry, at);
+    if (mayCompress(keyspace, entry) && compressValue(keyspace, 0, 0, entry, { usesDictionary: true }) !== 0) return;
+    const prefix = prefixFor(keyspace.arena, entry);
+    if (prefix >= 0) shortenKey(keyspace, 0, 0, entry, prefix);
   }
 }
 

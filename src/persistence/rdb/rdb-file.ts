@@ -14,12 +14,16 @@ import { Crc64 } from './crc64.ts';
 import { codecOfModule } from './family-codec.ts';
 import type { BadFormatError } from './bad-format.ts';
 import { HashTemplateReferences, PACKED_REFERENCE, STRINGS_REFERENCE } from './hash-template-references.ts';
-import { isDefinitionsId, readDefinitions, versionFact } from './index-definitions.ts';
+import { isDefinitionsId, isDefinitionsName, readDefinitions, versionFact } from './index-definitions.ts';
 import { LeftOut } from './left-out.ts';
 import { settingsFact } from './saved-settings.ts';
-import { moduleIdBytes, moduleName, readModuleId, skipAuxiliaryData, skipKeyMetadata, skipModuleData } from './module-data.ts';
+import {
+  moduleIdBytes, moduleName, moduleVersion, readModuleId, skipAuxiliaryData, skipKeyMetadata, skipModuleData,
+} from './module-data.ts';
 import { type RdbOrigin, type RdbPlace, RdbScanner, unsupportedAt } from './rdb-scanner.ts';
-import { payloadVersion, RdbType, rdbTypeOf, typeByte, valkeyTypes } from './rdb-types.ts';
+import {
+  payloadVersion, RdbType, rdbTypeOf, typeByte, valkeyEnvelope, valkeyTypes, versionOfRedis, versionOfValkey,
+} from './rdb-types.ts';
 import { valueShapes } from './value-shapes.ts';
 
 const HEADER_BYTES = 9;
@@ -33,12 +37,18 @@ const FOOTER_BYTES = 10;
  * itself.
  */
 const VERSION_MAX = 82;
+/** How the files of programs begin with which people compress snapshots. */
+const compressors = {
+  gzip: '\u001F\u008B', zstd: '(\u00B5/\u00FD', lz4: '\u0004"M\u0018', xz: '\u00FD7zXZ', bzip2: 'BZh', zip: 'PK\u0003\u0004',
+};
+/** The key metadata in which Redis's search module keeps its own numbers of documents. Indexes are built anew here. */
+const documentIds = 'D-ID';
 /**
  * The first bytes of records that are no keys. `hashTemplate` and `keyMetadata` are Redis's; `command` and `slotImport` are Valkey's
- * and have the same numbers.
+ * and have the same numbers. New ones are numbered downwards, and `lowest` leaves room for them.
  */
 export const Opcode = {
-  lowest: 240, neverEvicted: 241, hashTemplate: 242, command: 242, keyMetadata: 243, slotImport: 243, slotInfo: 244, functions: 245, earlyFunctions: 246, moduleData: 247, idle: 248, frequency: 249,
+  lowest: 192, neverEvicted: 241, hashTemplate: 242, command: 242, keyMetadata: 243, slotImport: 243, slotInfo: 244, functions: 245, earlyFunctions: 246, moduleData: 247, idle: 248, frequency: 249,
   auxiliary: 250, sizes: 251, expiryMs: 252, expirySeconds: 253, database: 254, end: 255,
 } as const;
 const unsealed = { low: 0, high: 0 };
@@ -62,6 +72,8 @@ export interface KeyUse {
  * pass over facts that they do not know.
  */
 export const blessedFact = 'tessera-no-evict';
+/** The fact before a stream that has what a payload has behind its value (active-times.ts). */
+export const activeTimesFact = 'tessera-active-times';
 /** The fact in which a Valkey tells its replica which slots it moves key by key. */
 export const openSlotsFact = 'cluster-slot-states';
 
@@ -94,6 +106,7 @@ export class RdbFile {
   #idleSeconds: number | undefined;
   #frequency: number | undefined;
   #isBlessed = false;
+  #activeTimes: Uint8Array | undefined;
   /** The sources of the libraries met so far. */
   readonly functions: Uint8Array[] = [];
   /** The definitions of indexes met so far. */
@@ -132,6 +145,7 @@ export class RdbFile {
         this.#idleSeconds = undefined;
         this.#frequency = undefined;
         this.#isBlessed = false;
+        this.#activeTimes = undefined;
         if (key !== undefined) return key;
       }
     } catch (error) {
@@ -147,6 +161,7 @@ export class RdbFile {
     if (this.#version === 0 || this.#isOver || this.#expiresAt !== 0n || this.#idleSeconds !== undefined || this.#frequency !== undefined || this.#isBlessed) {
       return false;
     }
+    if (this.#activeTimes !== undefined) return false;
     if (!found.find(window.bytes, window.at, window.at + window.bytesAhead, this.#isValkey)) return false;
     window.at = found.end;
     return true;
@@ -162,11 +177,16 @@ export class RdbFile {
     window.skip(HEADER_BYTES);
     const text = Buffer.from(window.bytes.buffer, window.itemStart, HEADER_BYTES).toString('latin1');
     const match = /^(REDIS|VALKEY)(\d+)$/.exec(text);
-    if (text.startsWith('\u001F\u008B')) throw this.#scanner.gzipped();
+    const [compressor] = Object.entries(compressors).find(([, magic]) => text.startsWith(magic)) ?? [];
+    if (compressor !== undefined) throw this.#scanner.compressed(compressor);
+    if (text.startsWith(valkeyEnvelope)) {
+      throw this.#scanner.unsupported('it is compressed as a whole', 'set rdbcompression to yes');
+    }
     if (match === null) throw this.#scanner.damaged('it does not begin with REDIS or VALKEY and a version');
     this.#isValkey = match[1] === 'VALKEY';
     this.#version = Number(match[2]);
     if (this.#version < 1 || this.#version > VERSION_MAX) throw this.#scanner.unknown(`it has version ${this.#version} of the format, which is not known here`);
+    this.#scanner.isNewer = this.#version > (this.#isValkey ? versionOfValkey : versionOfRedis);
   }
 
   #beginRecord(): number {
@@ -208,9 +228,6 @@ export class RdbFile {
         this.#frequency = window.byte();
         break;
       case Opcode.moduleData: return this.#readModuleData();
-      case Opcode.neverEvicted:
-        this.#isBlessed = true;
-        break;
       case Opcode.functions:
         this.functions.push(scanner.string());
         break;
@@ -221,8 +238,9 @@ export class RdbFile {
           throw scanner.unsupported('it was made while slots came to its server', 'wait until that has all of them');
         }
         if (opcode === Opcode.hashTemplate) return this.#templates.define(scanner);
+        if (opcode === Opcode.neverEvicted && !this.#isValkey) return void (this.#isBlessed = true);
         if (opcode === Opcode.keyMetadata) {
-          for (const name of skipKeyMetadata(scanner)) this.leftOut.modules.add(name);
+          for (const name of skipKeyMetadata(scanner)) if (name !== documentIds) this.#leaveOutModuleData(name);
           return;
         }
         throw scanner.unknown(`it holds something that is not known here (${opcode})`);
@@ -233,11 +251,19 @@ export class RdbFile {
     const scanner = this.#scanner;
     const id = readModuleId(scanner);
     if (!isDefinitionsId(id)) {
-      if (skipAuxiliaryData(scanner)) this.leftOut.modules.add(moduleName(id));
+      if (skipAuxiliaryData(scanner)) this.#leaveOutModuleData(describeModule(id));
       return;
     }
-    const onLeftOut = (what: string): void => void this.leftOut.modules.add(`${moduleName(id)} (${what})`);
+    const onLeftOut = (what: string): void => this.#leaveOutModuleData(`${moduleName(id)} (${what})`);
     this.definitions.push(...scanner.decode(scanner.copyWith(() => skipModuleData(scanner), 0, 0), (reader) => readDefinitions(reader, id, onLeftOut)));
+  }
+
+  #leaveOutModuleData(name: string): void {
+    if (!this.leftOut.takesRest) {
+      const reason = `it holds data of the module ${name}, which this version cannot read`;
+      throw this.#scanner.unsupported(reason, 'delete that data or unload the module', skipAdvice);
+    }
+    this.leftOut.modules.add(name);
   }
 
   #readFact(): void {
@@ -246,6 +272,7 @@ export class RdbFile {
     if (name === blessedFact) this.#isBlessed = true;
     const isKept = name.startsWith('repl-') || ['ctime', settingsFact, openSlotsFact].includes(name);
     if (isKept) this.facts[name] = Buffer.from(scanner.string()).toString('latin1');
+    else if (name === activeTimesFact) this.#activeTimes = scanner.string();
     else if (name === versionFact) this.definitionsVersion = Buffer.from(scanner.string()).toString('latin1');
     else scanner.skip(['string']);
   }
@@ -271,7 +298,9 @@ export class RdbFile {
       scanner.skip(shape);
       return undefined;
     }
-    const payload = scanner.copy(shape, 1, FOOTER_BYTES);
+    const times = (rdbType === RdbType.streamListpacks2 ? this.#activeTimes : undefined) ?? [];
+    const payload = scanner.copy(shape, 1, times.length + FOOTER_BYTES);
+    payload.set(times, payload.length - times.length - FOOTER_BYTES);
     payload[0] = typeByte(rdbType, rdbType >= valkeyTypes);
     return { ...name, ...this.#notes, payload: this.#sealed(payload, payloadVersion(rdbType, this.#version)) };
   }
@@ -322,6 +351,11 @@ export class RdbFile {
 /** Returns the error for a value that was handed out and is damaged. It names the key, and what to do with it. */
 export function damagedValue({ message }: BadFormatError, name: Omit<RdbKeyName, 'expiresAt'>, place: RdbPlace): Error {
   return unsupportedAt(place, `the value of ${named(name)} is damaged (it breaks the rule that ${message})`, 'delete that key', skipAdvice);
+}
+
+/** The version matters only for a module whose other versions are read. */
+function describeModule(id: bigint): string {
+  return isDefinitionsName(moduleName(id)) ? `${moduleName(id)} in version ${moduleVersion(id)}` : moduleName(id);
 }
 
 function named({ db, key }: Omit<RdbKeyName, 'expiresAt'>): string {

@@ -36,6 +36,8 @@ function findingAt({ path, offset }: Omit<RdbPlace, 'origin'>, reason: string): 
 
 export class RdbScanner implements ShapeSource {
   readonly window: FileWindow;
+  /** Whether the file has a newer version of the format than is known whole. */
+  isNewer = false;
   readonly #origin: RdbOrigin;
 
   constructor(window: FileWindow, origin: RdbOrigin) {
@@ -81,7 +83,7 @@ export class RdbScanner implements ShapeSource {
   /** Turns an error met while reading into one that tells the operator what it means. */
   explain(error: unknown): unknown {
     if (error === endOfFile) return this.damaged('it ends too early');
-    return error instanceof BadFormatError ? this.damaged(`it breaks the rule that ${error.message}`) : error;
+    return error instanceof BadFormatError ? this.malformed(`it breaks the rule that ${error.message}`) : error;
   }
 
   damaged(reason: string): DamageError {
@@ -90,8 +92,14 @@ export class RdbScanner implements ShapeSource {
     return new DamageError(findingAt(this.window, reason), remedy);
   }
 
-  gzipped(): PersistenceError {
-    return new PersistenceError(`${this.window.path} cannot be loaded, since it is compressed with gzip: unpack it first`);
+  /** Returns the error for bytes that break the format as it is known, which a newer version may allow. */
+  malformed(reason: string): PersistenceError {
+    return this.isNewer ? this.unknown(`${reason}, and the file's format is newer than this server`) : this.damaged(reason);
+  }
+
+  compressed(program: string): PersistenceError {
+    const { path } = this.window;
+    return new PersistenceError(`${path} cannot be loaded, since it is compressed with ${program}: unpack it first`);
   }
 
   unknown(reason: string): PersistenceError {
@@ -126,7 +134,7 @@ export class RdbScanner implements ShapeSource {
     const first = window.byte();
     if (first >>> 6 !== 3) return window.skip(this.#countFrom(first));
     const form = first & 63;
-    if (form > 3) throw this.damaged('a string has an encoding that is not known');
+    if (form > 3) throw this.malformed('a string has an encoding that is not known');
     if (form < 3) return window.skip(1 << form);
     const compressedBytes = this.count();
     this.count();
@@ -137,7 +145,7 @@ export class RdbScanner implements ShapeSource {
     const { window } = this;
     if (first < 0x40) return first;
     if (first < 0x80) return ((first & 63) << 8) | window.byte();
-    if (first > 0x81) throw this.damaged('a count has a form that is not known');
+    if (first > 0x81) throw this.malformed('a count has a form that is not known');
     const length = first === 0x80 ? 4 : 8;
     window.skip(length);
     const bytes = Buffer.from(window.bytes.buffer, window.at - length, length);

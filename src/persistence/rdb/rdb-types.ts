@@ -9,9 +9,13 @@ export const valkeyTypes = 0x100;
 const foreignTypes = 0x80;
 /** Files and payloads of this version or a later one are Valkey's. */
 export const valkeyVersionMin = 80;
-/** The versions of Redis and Valkey that know the types which are kept here (kept-codec.ts). */
-const versionOfRedis = 17;
-const versionOfValkey = 81;
+/**
+ * The newest versions of Redis and Valkey that are known whole. They have the types that are kept here (kept-codec.ts).
+ */
+export const versionOfRedis = 17;
+export const versionOfValkey = 81;
+/** How a file begins that Valkey has compressed as a whole (compressed-dump.ts). */
+export const valkeyEnvelope = 'VCS';
 
 export const RdbType = {
   string: 0,

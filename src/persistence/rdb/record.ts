@@ -5,13 +5,16 @@ import { accessClock, expiryFlag, expiryOf, isBlessed, keyLength, keyOffset } fr
 import { frequencyOf, idleSeconds } from '../../keyspace/access-clock.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { partsEnd } from '../../keyspace/value-parts.ts';
+import { activeTimesOf, writeActiveTimes } from './active-times.ts';
 import { versionFact, writeDefinitions } from './index-definitions.ts';
 import { writeValuePart } from './part-codec.ts';
 import type { PieceWriter } from './piece-writer.ts';
-import { blessedFact, Opcode } from './rdb-file.ts';
+import { activeTimesFact, blessedFact, Opcode } from './rdb-file.ts';
+import { RdbWriter } from './rdb-writer.ts';
 import { writeValue } from './value-codec.ts';
 
 const blessedName = Buffer.from(blessedFact);
+const activeTimesName = Buffer.from(activeTimesFact);
 
 /** Writes the source of a function library. */
 export function writeLibrary(writer: PieceWriter, source: Uint8Array): void {
@@ -48,6 +51,14 @@ function beginRecord(writer: PieceWriter, keyspace: Keyspace, entry: number, not
     writer.byte(Opcode.auxiliary);
     writer.string(blessedName, 0, blessedName.length);
     writer.string(blessedName, 0, 0);
+  }
+  const activeTimes = activeTimesOf(keyspace, entry);
+  if (activeTimes.length > 0) {
+    const fact = new RdbWriter();
+    writeActiveTimes(fact, activeTimes);
+    writer.byte(Opcode.auxiliary);
+    writer.string(activeTimesName, 0, activeTimesName.length);
+    writer.string(fact.bytes, 0, fact.length);
   }
   if ((arena.i32[entry * 2]! & expiryFlag) !== 0) {
     writer.byte(Opcode.expiryMs);

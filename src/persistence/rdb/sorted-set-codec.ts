@@ -2,7 +2,7 @@
  * Sorted sets in RDB files. A small one is its listpack; a large one is a count and then, from the last member to the first, as
  * Redis writes them, a string and its score in 8 bytes. The reader also knows scores as text, and ziplists.
  */
-import { parseDecimal, parseDouble } from '../../base/parse-double.ts';
+import { parseDouble, parseLenient } from '../../base/parse-double.ts';
 import { valueAddress, ValueType } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { NewMember } from '../../keyspace/sorted-sets/new-member.ts';
@@ -145,7 +145,7 @@ function textAt(bytes: Uint8Array, p: number): Buffer {
 
 function scoreFrom(bytes: Uint8Array, p: number): number {
   readAt(bytes, 0, p, value);
-  const score = value.isInteger ? value.integer : parseDecimal(value.bytes, value.offset, value.length);
+  const score = value.isInteger ? value.integer : parseLenient(value.bytes, value.offset, value.length);
   value.clear();
   return score;
 }

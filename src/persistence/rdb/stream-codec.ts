@@ -8,7 +8,8 @@
  *
  * An id is two counts unless it is said to be 16 bytes. We write type 19, which redis-server 7.0 reads, and a newer type only
  * where the stream has something that only newer servers know: 26 for producers, 27 for entries that are pending for no consumer.
- * Type 19 does not hold the times at which consumers were last active. Valkey has no producers, so it is sent none.
+ * Type 19 does not hold the times at which consumers were last active (active-times.ts). Valkey's files get type 21,
+ * which does. Valkey has no producers, so it is sent none.
  */
 import { ValueType } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
@@ -23,6 +24,7 @@ import type { RdbWriter } from './rdb-writer.ts';
 import { NodeCheck } from './stream-check.ts';
 import { readEntries } from './stream-mending.ts';
 import { hasUnowned, readGroups, writeGroups } from './stream-groups-codec.ts';
+import { StreamEntry } from '../../structures/stream-entry.ts';
 import { ID_BYTES, readId, writeId, writeIdBytes, writeUnsigned } from './stream-id-codec.ts';
 import { readProducers, writeProducers } from './stream-producers-codec.ts';
 import type { TypeCodec } from './type-codec.ts';
@@ -57,18 +59,20 @@ export const streamCodec: TypeCodec = {
 
 function typeFor({ dialect }: RdbWriter, streams: Streams, head: number): number {
   if (hasUnowned(streams, head)) return RdbType.streamListpacks5;
-  return dialect === 'valkey' || streams.producers.isPlain(head) ? RdbType.streamListpacks2 : RdbType.streamListpacks4;
+  if (dialect === 'valkey') return RdbType.streamListpacks3;
+  return streams.producers.isPlain(head) ? RdbType.streamListpacks2 : RdbType.streamListpacks4;
 }
 
 // Writing.
 
 function writeNodes(writer: RdbWriter, streams: Streams, head: number): void {
+  const opened = new StreamEntry(streams.arena);
   writer.count(streams.nodeCount(head));
   streams.forEachNode(head, (node) => {
-    const { i32, u8 } = streams.arena;
     writer.count(ID_BYTES);
-    writeIdBytes(writer, i32, node * 2);
-    writer.blob(u8, streams.nodes.listpackOf(node) * 8, streams.nodes.totalBytes(node));
+    writeIdBytes(writer, streams.arena.i32, node * 2);
+    streams.nodes.open(node, opened);
+    writer.blob(opened.u8, opened.base, streams.nodes.totalBytes(node));
   });
 }
 

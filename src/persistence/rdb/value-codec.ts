@@ -7,19 +7,25 @@
  * codec of its own; what it writes is read by redis-server 7.0, except where the value has something
  * that only newer versions know.
  */
+import { assert } from '../../base/assert.ts';
 import { freshBuffer } from '../../base/system-memory.ts';
-import { isCold, isCompressed, type NextExpiry, typeOf, valueLength, valueOffset, ValueType } from '../../keyspace/entry.ts';
+import {
+  isCold, isCompressed, type NextExpiry, typeOf, typeOfKey, valueLength, valueOffset, ValueType,
+} from '../../keyspace/entry.ts';
+import { isTable } from '../../keyspace/flat-form.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { NewString } from '../../keyspace/new-string.ts';
 import { readCold } from '../../keyspace/read-cold.ts';
 import { encodingOfBytes } from '../../keyspace/string-encoding.ts';
+import { hasFlatForm, viewOf } from '../../keyspace/value-view.ts';
 import { BadFormatError, expectFormat } from './bad-format.ts';
 import { Crc64 } from './crc64.ts';
-import { splitColdRecord } from './active-times.ts';
+import { activeTimesOf, readActiveTimes, splitColdRecord, writeActiveTimes } from './active-times.ts';
 import { codecOfNextModule, familyCodecs } from './family-codec.ts';
 import { keptCodecs } from './kept-codec.ts';
 import { listCodec } from './list-codec.ts';
-import { hashCodec } from './hash-codec.ts';
+import { hashCodec, writeFields } from './hash-codec.ts';
+import { PassingWriter, type TakeBytes } from './passing-writer.ts';
 import { RdbReader } from './rdb-reader.ts';
 import { payloadVersion, RdbType, rdbTypeOf, typeByte, valkeyTypes, valkeyVersionMin } from './rdb-types.ts';
 import { type RdbDialect, RdbWriter } from './rdb-writer.ts';
@@ -47,6 +53,7 @@ const WRITTEN_VERSION = 10;
 /** The newest version that is read, which is Valkey 10's. Types that are not known are refused one by one. */
 const READ_VERSION_MAX = 82;
 const FOOTER_BYTES = 10;
+const CHECKSUM_BYTES = 8;
 const STRING_BYTES_MAX = 2 ** 29;
 
 /** Holds values that are dumped. A value that takes more than `keptBytes` of memory gets a writer that nobody keeps. */
@@ -68,25 +75,55 @@ export function writePayload(keyspace: Keyspace, entry: number, dialect: RdbDial
   const likelyBytes = keyspace.entryBytes(entry) + FOOTER_BYTES;
   const dumped = likelyBytes > keptBytes ? new RdbWriter() : kept;
   if (likelyBytes > dumped.bytes.length) dumped.bytes = freshBuffer(likelyBytes);
-  dumped.length = 0;
-  dumped.dialect = dialect;
-  dumped.isForClient = dialect !== 'plain';
-  writeValue(dumped, keyspace, entry);
-  // A payload says by its version whose type it holds, so the type has its own number.
-  const rdbType = rdbTypeOf(dumped.bytes[0]!, dialect === 'valkey');
-  dumped.bytes[0] = typeByte(rdbType, rdbType >= valkeyTypes);
-  dumped.byte(payloadVersion(rdbType, WRITTEN_VERSION));
-  dumped.byte(0);
+  writeUnchecked(dumped, keyspace, entry, dialect);
   const { low, high } = checksumOf(dumped.bytes, 0, dumped.length);
   dumped.int32(low);
   dumped.int32(high);
   return dumped;
 }
 
+/**
+ * Hands the payload of a large value to `take` in parts, so that it is never in memory as a whole. `begin` is told its
+ * length first, for which the value is walked twice.
+ */
+export function passPayload(keyspace: Keyspace, entry: number, begin: (bytes: number) => void, take: TakeBytes): void {
+  const counted = new PassingWriter();
+  writeUnchecked(counted, keyspace, entry, 'redis');
+  begin(counted.writtenBytes + CHECKSUM_BYTES);
+  const sum = new Crc64();
+  const takeChecked: TakeBytes = (bytes, offset, length) => {
+    sum.update(bytes, offset, length);
+    take(bytes, offset, length);
+  };
+  takeChecked(counted.bytes, 0, 1);
+  const writer = new PassingWriter(takeChecked);
+  writeUnchecked(writer, keyspace, entry, 'redis');
+  assert(writer.writtenBytes === counted.writtenBytes, 'a value is written the same way twice');
+  writer.flush();
+  const { low, high } = sum;
+  writer.int32(low);
+  writer.int32(high);
+  writer.flush();
+}
+
+/** Writes a payload up to its checksum. */
+function writeUnchecked(dumped: RdbWriter, keyspace: Keyspace, entry: number, dialect: RdbDialect): void {
+  dumped.length = 0;
+  dumped.dialect = dialect;
+  dumped.isForClient = dialect !== 'plain';
+  writeValue(dumped, keyspace, entry);
+  if (dumped.bytes[0] === RdbType.streamListpacks2) writeActiveTimes(dumped, activeTimesOf(keyspace, entry));
+  // A payload says by its version whose type it holds, so the type has its own number.
+  const rdbType = rdbTypeOf(dumped.bytes[0]!, dialect === 'valkey');
+  dumped.bytes[0] = typeByte(rdbType, rdbType >= valkeyTypes);
+  dumped.byte(payloadVersion(rdbType, WRITTEN_VERSION));
+  dumped.byte(0);
+}
+
 /** Writes the RDB type and the value of an entry. Throws ColdReadError. */
 export function writeValue(writer: RdbWriter, keyspace: Keyspace, entry: number): void {
   const { arena } = keyspace;
-  if (isCompressed(arena, entry)) return writeCompressed(writer, readCold(keyspace, entry));
+  if (isCompressed(arena, entry)) return writeCompressed(writer, keyspace, entry);
   if (isCold(arena, entry)) return writeCold(writer, splitColdRecord(readCold(keyspace, entry)).value);
   if (typeOf(arena, entry) !== ValueType.string) {
     writers.get(typeOf(arena, entry))!.write(writer, keyspace, entry);
@@ -96,14 +133,24 @@ export function writeValue(writer: RdbWriter, keyspace: Keyspace, entry: number)
   writer.string(arena.u8, valueOffset(arena, entry), valueLength(arena, entry));
 }
 
-/** Such a value is one string, which a snapshot may compress in its own way. That of a JSON document stands behind a module's id and a mark. */
-function writeCompressed(writer: RdbWriter, value: Buffer): void {
+function writeCompressed(writer: RdbWriter, keyspace: Keyspace, entry: number): void {
+  if (!hasFlatForm(keyspace, entry)) return writeDocument(writer, readCold(keyspace, entry));
+  if (typeOfKey(keyspace.arena, entry) === ValueType.string) {
+    const text = keyspace.compressed.read(entry);
+    writer.byte(RdbType.string);
+    return writer.string(text, 0, text.length);
+  }
+  const view = viewOf(keyspace, entry);
+  if (isTable(keyspace.arena, entry)) return writeFields(writer, view.keyspace, view.entry, Infinity);
+  return writeValue(writer, view.keyspace, view.entry);
+}
+
+/** A JSON document is one string behind a module's id and a mark, which a snapshot may compress in its own way. */
+function writeDocument(writer: RdbWriter, value: Buffer): void {
   const reader = new RdbReader(value, 0, value.length, true);
   writer.byte(reader.byte());
-  if (value[0] === RdbType.module) {
-    writer.count64(reader.count64());
-    writer.count(reader.count());
-  }
+  writer.count64(reader.count64());
+  writer.count(reader.count());
   const text = reader.string();
   writer.string(text, 0, text.length);
   writer.raw(value, reader.pos, value.length - reader.pos);
@@ -242,7 +289,8 @@ export function readValue(reader: RdbReader, rdbType: number, target: RestoreTar
     return 0;
   }
   keyspace.install(db, slot, old, entry);
-  // What follows the value in a payload means nothing, as in Redis.
+  if (rdbType === RdbType.streamListpacks2 && !reader.isAtEnd) readActiveTimes(reader, keyspace, entry);
+  // Whatever else follows the value in a payload means nothing, as in Redis.
   if (reader.isMended || !reader.isAtEnd) target.onMended?.();
   return entry;
 }
@@ -258,9 +306,9 @@ function readBitmap(reader: RdbReader): void {
 
 /** Returns the number of bytes that an entry's value takes in an RDB file. */
 export function savedBytes(keyspace: Keyspace, entry: number): number {
-  const writer = new RdbWriter();
+  const writer = new PassingWriter();
   writeValue(writer, keyspace, entry);
-  return writer.length - 1;
+  return writer.writtenBytes - 1;
 }
 
 function versionAt(bytes: Uint8Array, at: number): number {

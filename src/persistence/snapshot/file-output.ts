@@ -18,8 +18,6 @@ export interface FilePlace {
   readonly syncEveryBytes: number;
   /** Whether the caller syncs the complete file and its directory. Only for a file that replaces none. */
   readonly isSyncedLater?: boolean;
-  /** Whether the file has password hashes. */
-  readonly isSensitive?: boolean;
 }
 
 export class FileOutput implements SnapshotOutput {
@@ -71,7 +69,7 @@ export class FileOutput implements SnapshotOutput {
   }
 
   async #write(): Promise<void> {
-    const file = await fileSystem().open(this.#place.temporaryPath, 'w', await modeOf(this.#place));
+    const file = await fileSystem().open(this.#place.temporaryPath, 'w', await modeOf(this.#place.path));
     this.#file = file;
     for (;;) {
       const block = this.#blocks.shift();
@@ -97,7 +95,7 @@ export class FileOutput implements SnapshotOutput {
   }
 }
 
-/** A sensitive file gets no new readers, and keeps those of the file that it replaces, such as a backup job. The umask applies as well. */
-async function modeOf({ path, isSensitive = false }: FilePlace): Promise<number> {
-  return isSensitive ? await fileSystem().stat(path).then(({ mode }) => 0o600 | (mode & 0o044), () => 0o640) : 0o644;
+/** The group may read the file, unless it could not read the one that is replaced. The umask applies as well. */
+function modeOf(path: string): Promise<number> {
+  return fileSystem().stat(path).then(({ mode }) => 0o600 | (mode & 0o040), () => 0o640);
 }

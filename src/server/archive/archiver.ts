@@ -73,6 +73,7 @@ class Archiver implements ArchivePart {
   #hasLed = false;
   /** The last uptime at which the clocks needed no check. */
   #clocksAgreedAtMs = 0;
+  #copyCheckAtMs = 0;
   #lastHeartbeat: Promise<void> | undefined;
   #isRestoring = false;
   #failure: Error | undefined;
@@ -359,6 +360,7 @@ class Archiver implements ArchivePart {
     if (!this.#isProbed) await this.#probe();
     if (this.#isClockCheckDue()) await this.#checkClock();
     this.#watch();
+    if (this.#isCopyCheckDue()) await this.#claim.checkCopy();
     if (this.#keeper === undefined && this.#isLeading() && !this.#isClosing) await this.#beginTerm();
     return this.#keeper?.uploader.isOver === false && await this.#keeper.step(this.#flushTo, !this.#isClosing);
   }
@@ -367,6 +369,14 @@ class Archiver implements ArchivePart {
     this.#claim.isExclusive = await probeRights(this.#host, this.#catalog.vault);
     await this.#checkClock();
     this.#isProbed = true;
+  }
+
+  #isCopyCheckDue(): boolean {
+    const { clock, config: { values } } = this.#host;
+    if (!this.#claim.isCopy || this.#replication.follower?.isConnected !== true) return false;
+    if (clock.uptimeMs() < this.#copyCheckAtMs) return false;
+    this.#copyCheckAtMs = clock.uptimeMs() + values['archive-interval'] * 1000;
+    return true;
   }
 
   /** A jump that is undone within an interval needs no check. */

@@ -12,7 +12,7 @@ import { noHistory } from '../../replication/history.ts';
 import type { Host } from '../host.ts';
 import type { Replication } from '../replication/replication.ts';
 import { fileFactsOf, type FilesHost } from './file-facts.ts';
-import { type Flag, type Ownership, readOwnership, writeOwnership } from './owner-file.ts';
+import { type Flag, type Ownership, type Place, placeOf, readOwnership, writeOwnership } from './owner-file.ts';
 import { OwnerWatch } from './owner-watch.ts';
 import type { Tape } from './tape.ts';
 
@@ -52,6 +52,9 @@ export class TermClaim {
   readonly #replication: Replication;
   readonly #catalog: Catalog;
   readonly #flags: Set<Flag>;
+  readonly #here: Place;
+  /** Where the data was last known to be the owner's. */
+  #place: Place;
   #terms: readonly string[];
   /** The terms that this process has begun, or tried to. */
   readonly #begun = new Set<string>();
@@ -69,7 +72,10 @@ export class TermClaim {
     this.origin = isBlank ? 'blank' : 'files';
     this.isPartial = kept?.data === 'partial';
     this.#terms = isBlank ? [] : kept?.terms ?? [];
-    this.#flags = new Set(kept?.flags);
+    this.#here = placeOf(values.dir);
+    const place = kept?.data === 'blank' ? undefined : kept?.flags.find(isPlace);
+    this.#place = place ?? (kept === undefined && !isBlank ? 'at-unknown' : this.#here);
+    this.#flags = new Set(kept?.flags.filter((flag) => !isPlace(flag)));
     if (isBlank) this.#flags.delete('forked');
     if (!values['archive-standby']) this.#flags.delete('promoted');
     if (values.appendonly && found === undefined && this.#terms.length > 0) this.#flags.add('new-aof');
@@ -96,6 +102,19 @@ export class TermClaim {
     return this.#files !== undefined;
   }
 
+  get isCopy(): boolean {
+    return this.#place !== this.#here;
+  }
+
+  /** A replica that has the history of the line's last term follows the owner, so its directory has only moved. */
+  async checkCopy(): Promise<void> {
+    const last = (await this.#catalog.line(this.lineName)).terms.at(-1);
+    const { follower, history } = this.#replication;
+    if (follower?.isConnected !== true || last?.historyIds[0] !== history.id) return;
+    this.#place = this.#here;
+    this.#keep();
+  }
+
   get lineName(): string {
     return this.#host.cluster?.myself.shardId ?? mainLine;
   }
@@ -103,7 +122,7 @@ export class TermClaim {
   /** Throws if that cannot be written down. */
   async noteRestoring(): Promise<void> {
     this.isPartial = true;
-    await writeOwnership(this.#host.config.values.dir, { data: 'partial', terms: [], flags: [...this.#flags] });
+    await writeOwnership(this.#host.config.values.dir, { data: 'partial', terms: [], flags: this.#allFlags });
   }
 
   noteOrigin(origin: Candidate['origin'], terms = this.#terms): void {
@@ -119,6 +138,7 @@ export class TermClaim {
   /** `followed` is the last term that the standby has read, if any. */
   notePromotion(followed: string | undefined): void {
     this.#flags.add('promoted');
+    this.#place = this.#here;
     if (followed === undefined) this.#keep();
     else this.noteOrigin('standby', [followed]);
   }
@@ -165,12 +185,13 @@ export class TermClaim {
     const term = nextTerm(line.name, last?.id, randomHexId());
     // A term whose upload seems to fail may be there all the same.
     this.#begun.add(term);
-    const termsBefore = this.#terms;
+    const [termsBefore, placeBefore] = [this.#terms, this.#place];
+    this.#place = this.#here;
     this.#terms = [...termsBefore.filter((id) => id === last?.id), term];
     this.#keep();
     await this.saved;
     if (!isLeading() || !await this.#catalog.beginTerm(term, header, this.isExclusive)) {
-      this.#terms = termsBefore;
+      [this.#terms, this.#place] = [termsBefore, placeBefore];
       this.#keep();
       return undefined;
     }
@@ -204,7 +225,7 @@ export class TermClaim {
     return {
       owner, epoch, historyIds: [history.id, history.formerId].filter((id) => id !== noHistory), origin: this.origin,
       ownTerms: this.#terms.filter((own) => line.terms.some(({ id }) => id === own)),
-      isForked: this.#flags.has('forked'),
+      isForked: this.#flags.has('forked'), isCopy: this.isCopy,
       hasTip: tip !== undefined && history.includes(tip.term.historyIds[0]!, tip.offset + 1) && tip.offset <= history.offset,
     };
   }
@@ -225,14 +246,22 @@ export class TermClaim {
     return group?.view().me ?? `${process.getBuiltinModule('node:os').hostname()}:${values.port || values['tls-port']}`;
   }
 
+  get #allFlags(): Flag[] {
+    return [...this.#flags, this.#place];
+  }
+
   #keep(): void {
     const { config: { values }, logger } = this.#host;
     const data: Ownership['data'] = this.isPartial ? 'partial' : this.origin === 'blank' ? 'blank' : 'whole';
-    const ownership = { data, terms: this.#terms, flags: [...this.#flags] };
+    const ownership = { data, terms: this.#terms, flags: this.#allFlags };
     this.saved = writeOwnership(values.dir, ownership).catch((error: unknown) => {
       logger.warning(`Can't write tessera.archive in ${values.dir} (${systemReason(error)}), so the archive may not know this server after a crash`);
     });
   }
+}
+
+function isPlace(flag: Flag): flag is Place {
+  return flag.startsWith('at-');
 }
 
 /** A server outside a cluster has all slots. */

@@ -60,7 +60,9 @@ export class TermKeeper {
 
   /** Does what is due. Resolves with whether a segment was uploaded. */
   async step(flushTo: number, mayBegin: boolean): Promise<boolean> {
-    const { uploader, snapshot } = this;
+    const { uploader, snapshot, heartbeats } = this;
+    if (!heartbeats.hasBegun) return false;
+    heartbeats.noteOffset();
     if (mayBegin && this.#isSnapshotDue()) void this.#takeSnapshot();
     if (mayBegin && snapshot !== undefined && !this.#isSnapshotting && this.#host.clock.uptimeMs() >= this.#auditAtMs) void this.#audit(snapshot);
     if (mayBegin && uploader.isGrounded && this.#isPruneDue()) void this.#prune();

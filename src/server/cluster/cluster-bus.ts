@@ -2,8 +2,10 @@
  * Connects the cluster node with its sockets: bytes become messages for the node, and what the node wants done with links is
  * done. A peer that sends a malformed packet loses its link, with a line in the log, and nothing else happens.
  */
+import { isIP } from 'node:net';
 import { SLOT_COUNT } from '../../base/crc16.ts';
 import { Setting } from '../../channel/control.ts';
+import { busRefusal } from '../../config/bus-protection.ts';
 import type { ConfigValues } from '../../config/options.ts';
 import { BusFormatError } from '../../cluster/bus/packet-cursor.ts';
 import { MEMBER_BYTES_MAX, PacketAssembler } from '../../cluster/bus/packet-assembler.ts';
@@ -13,6 +15,7 @@ import { readPacket } from '../../cluster/bus/packet-reader.ts';
 import type { BusDriver } from '../../cluster/bus-driver.ts';
 import type { ClusterNode } from '../../cluster/cluster-node.ts';
 import type { Output } from '../../cluster/core/output.ts';
+import { StartError } from '../../lifecycle/start-error.ts';
 import { Message } from '../../messages/message.ts';
 import type { BusLink } from '../../socket/bus-link.ts';
 import { BusSockets } from '../../socket/bus-sockets.ts';
@@ -23,6 +26,7 @@ import { BusOutbox } from './bus-outbox.ts';
 export interface BusHost extends Pick<Host, 'config' | 'clock' | 'disk' | 'door' | 'logger' | 'messages' | 'due' | 'setting' | 'settleWrites' | 'onFault'> {}
 
 const portDistance = 10_000;
+const refusalLogMs = 60_000;
 /** The filter of a test that drops packets of every type. */
 const allTypes = -2;
 const allSlots = Array.from({ length: SLOT_COUNT }, (_, slot) => slot);
@@ -37,6 +41,7 @@ export class ClusterBus implements BusDriver {
   readonly #message = new Message();
   #timer: NodeJS.Timeout | undefined;
   #periodMs = 0;
+  #quietUntilMs = 0;
   linksOverLimit = 0;
   /** The number of pauses for manual failovers that have begun or ended. */
   #pauseChanges = 0;
@@ -49,9 +54,14 @@ export class ClusterBus implements BusDriver {
     this.#sockets = new BusSockets(server.logger, (link) => this.#accept(link));
   }
 
-  /** Opens the bus port. Rejects with ListenError. */
+  /** Opens the bus port. Rejects with ListenError or StartError. */
   async open(): Promise<void> {
     const { config } = this.#server;
+    this.#expectPeersAdmitted(config.values);
+    config.onPrepare(['tls-cluster', 'protected-mode', 'cluster-bus-port-protected-mode'], async (values) => {
+      this.#expectPeersAdmitted(values);
+      return () => {};
+    });
     await this.#sockets.open(busPort(config.values), config.values);
     config.onChange(['tls-cluster', 'bind', 'bind-source-addr'],
       (values) => this.#sockets.open(busPort(values), { ...values }));
@@ -77,6 +87,10 @@ export class ClusterBus implements BusDriver {
   followPace(): void {
     const { tickDelayMs } = this.#node;
     if (this.#timer !== undefined && tickDelayMs !== this.#periodMs) this.#tickEvery(tickDelayMs);
+  }
+
+  refusalOf(ip: string): string | undefined {
+    return busRefusal(this.#server.config.values, ip);
   }
 
   waitingBytes(link: number): number {
@@ -166,7 +180,28 @@ export class ClusterBus implements BusDriver {
     }
   }
 
+  /** Throws StartError if the bus would refuse a seed or a known node. */
+  #expectPeersAdmitted(values: ConfigValues): void {
+    const { nodes, myId } = this.#node.state;
+    const known = [...nodes.values()].filter(({ id }) => id !== myId).map(({ ip }) => ip);
+    for (const host of [...known, ...values['cluster-seeds'].map((seed) => seed.host)]) {
+      const refusal = isIP(host) === 0 ? undefined : busRefusal(values, host);
+      if (refusal !== undefined) throw new StartError(`The cluster's node ${refusal}`);
+    }
+  }
+
   #accept(link: BusLink): void {
+    const { clock, logger } = this.#server;
+    const refusal = this.refusalOf(link.peerIp);
+    if (refusal !== undefined) {
+      // A connection that has gone already has no address.
+      if (link.peerIp !== '' && clock.uptimeMs() >= this.#quietUntilMs) {
+        logger.warning(`Refused a connection to the cluster bus, since ${refusal}`);
+        this.#quietUntilMs = clock.uptimeMs() + refusalLogMs;
+      }
+      link.close();
+      return;
+    }
     const id = this.#node.linkAccepted(link.peerIp, link.localIp);
     this.#take(id, link);
   }

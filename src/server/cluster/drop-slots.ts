@@ -21,8 +21,7 @@ export async function dropSlots(host: Surroundings, ranges: readonly Range[]): P
   // Background work could overtake writes that are still queued.
   await host.order(() => ({ order: 'hello' }));
   const { state } = host.cluster!;
-  const own = state.owners.rangesOf(state.myId);
-  const lost = SlotOwners.none.withRanges(ranges, 'lost').withRanges(own, NO_OWNER).ranges;
+  const lost = SlotOwners.none.withRanges(ranges, 'lost').withRanges(servedRanges(state), NO_OWNER).ranges;
   if (!isPrimary(myself(state)) || !hasKeys(host.pool, lost)) return;
   for (const { start, end } of lost) droppedSlots.fill(1, start, end + 1);
   control.settings[Setting.slotDrops]! += 1;
@@ -47,7 +46,12 @@ export async function dropSlots(host: Surroundings, ranges: readonly Range[]): P
  */
 export function keepOwnSlots({ droppedSlots }: Pick<Control, 'droppedSlots'>, state: ClusterState): void {
   if (!isPrimary(myself(state))) droppedSlots.fill(0);
-  else for (const { start, end } of state.owners.rangesOf(state.myId)) droppedSlots.fill(0, start, end + 1);
+  else for (const { start, end } of servedRanges(state)) droppedSlots.fill(0, start, end + 1);
+}
+
+/** Returns the slots that clients may write to: the node's own, and those that it imports key by key. */
+function servedRanges({ owners, myId, importingFrom }: ClusterState): Range[] {
+  return [...owners.rangesOf(myId), ...Array.from(importingFrom.keys(), (slot) => ({ start: slot, end: slot }))];
 }
 
 function hasKeys(pool: Host['pool'], ranges: readonly Range[]): boolean {

@@ -28,7 +28,7 @@ export async function expectNode(
 }
 
 /**
- * Whether the replica `replicaId` probably means a node that had this address before. Valkey and earlier releases tell
+ * Whether the replica `replicaId` probably means a node that had this address before. Valkey tells
  * their ids but do not ask for ours, and would copy an empty node. A new replica only has to wait for the handshake.
  */
 export function isMeantForAnother(state: ClusterState | undefined, replicaId: string): boolean {

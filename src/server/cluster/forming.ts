@@ -26,6 +26,8 @@ export class Forming {
   readonly #formation: Formation;
   readonly #replacement: Replacement;
   #isStopped = false;
+  /** Why the bus has refused the last node that was to be met. */
+  #refusal: string | undefined;
   /** The uptime at which the members or the status last changed. */
   #changedMs: number;
   #onChange = (): void => undefined;
@@ -107,7 +109,12 @@ export class Forming {
 
   #carryOut(action: Action): void {
     const node = this.#node;
-    if (action.do === 'meet') return node.meet(action.ip, action.port, action.busPort);
+    if (action.do === 'meet') {
+      const refusal = node.meet(action.ip, action.port, action.busPort);
+      if (refusal !== undefined && refusal !== this.#refusal) this.#host.logger.warning(`Cluster formation: ${refusal}`);
+      this.#refusal = refusal;
+      return undefined;
+    }
     if (action.do === 'forget') return void node.banish(action.id);
     const [failure, step] = action.do === 'replicate'
       ? [node.replicate(action.primaryId), `replicating ${action.primaryId}`]

@@ -25,9 +25,10 @@ import { type BusHost, ClusterBus, busPort } from './cluster-bus.ts';
 import { ClusterSync } from './cluster-sync.ts';
 import { keepOwnSlots } from './drop-slots.ts';
 import { Forming } from './forming.ts';
+import { dropLeftovers } from './leftovers.ts';
 import { runInternally } from '../doors/internal-client.ts';
 import type { Replication } from '../replication/replication.ts';
-import { slotAccess } from './script-slots.ts';
+import { slotAccess, slotClaims } from './script-slots.ts';
 import { SlotMigrations } from './slot-migration/slot-migrations.ts';
 import type { Host } from '../host.ts';
 
@@ -134,13 +135,15 @@ export class Membership {
     this.#lock?.release();
   }
 
-  #take({ situations, state }: SlotTable): void {
+  #take(table: SlotTable): void {
+    const { situations, state } = table;
     const { door, config, pool: { control } } = this.#host;
     keepOwnSlots(control, state);
+    control.slotClaims.set(slotClaims(table));
     door.situations = situations;
     const allowsReadsWhenDown = config.values['cluster-allow-reads-when-down'];
     for (let slot = 0; slot < situations.length; slot++) control.slotAccess[slot] = slotAccess(situations[slot]!, allowsReadsWhenDown);
-    // A promoted replica must not delete such keys: if they came one by one, it has the only copies.
+    // A promoted replica deletes such keys once their owner has confirmed that it serves them (leftovers.ts).
     const follows = isReplica(myself(state));
     for (let slot = 0; slot < situations.length; slot++) {
       if (!isElsewhere(situations[slot]!)) control.leftoverSlots[slot] = 0;
@@ -153,6 +156,7 @@ export class Membership {
     this.#take(node.table);
     slotStatistics.follow(node.table);
     let wasUp = node.table.health.up;
+    let wasReplica = isReplica(node.myself);
     node.onChange((table) => {
       this.#take(table);
       slotStatistics.follow(table);
@@ -160,6 +164,11 @@ export class Membership {
       door.keyWaits.redirect();
       if (table.health.up !== wasUp) logger.notice(`Cluster state changed: ${table.health.up ? 'ok' : 'fail'}`);
       wasUp = table.health.up;
+      const isPromoted = wasReplica && !isReplica(node.myself);
+      wasReplica = isReplica(node.myself);
+      // Under synchronous replication a successor inherits the migrations, and ends them.
+      if (!isPromoted || node.term !== undefined) return;
+      dropLeftovers(this.#host, node).catch((error) => this.#host.noteDefect('the deletion of leftover keys', error));
     });
   }
 }

@@ -57,13 +57,13 @@ export class SlotStatistics {
   }
 
   /** Resolves with the number of bytes that each slot takes, 0 for slots without keys. Commands are served meanwhile. */
-  async usedBytes(slots: readonly number[]): Promise<Map<number, number>> {
+  async usedBytes(slots: readonly number[], isRestricted: boolean): Promise<Map<number, number>> {
     const shardCount = this.#server.pool.stats.length;
     const used = new Map(slots.map((slot) => [slot, 0]));
     const pending = this.#server.pool.stats.map((_, shard): SlotMeasurement => (
       { slots: slots.filter((slot) => slot % shardCount === shard && this.#server.pool.slotKeyCount(slot) > 0), position: 0, bytes: 0 }));
     while (pending.some((measurement) => measurement.slots.length > 0)) {
-      const asked = pending.map((measurement) => ({ ...measurement, slots: measurement.slots.slice(0, slotsPerOrder) }));
+      const asked = pending.map((each) => ({ ...each, slots: each.slots.slice(0, slotsPerOrder), isRestricted }));
       const answers = await this.#server.order((shard) =>
         (asked[shard]!.slots.length === 0 ? { order: 'hello' } : { order: 'measure-slots', measurement: asked[shard]! }));
       for (const [shard, { result }] of answers.entries()) {

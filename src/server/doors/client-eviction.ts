@@ -1,7 +1,7 @@
 /**
  * Enforces maxmemory-clients: when clients' commands, replies, watched keys, subscriptions and tracked prefixes take more memory than that,
  * the clients that take the most are closed. The memory of clients that CLIENT NO-EVICT protects counts too; that of replicas and of the
- * primary does not.
+ * primary does not. The limit of the process closes clients in the same way (server/process-limit.ts).
  */
 import { Figure } from '../../channel/door-figures.ts';
 import { Counter } from '../../channel/shard-stats.ts';
@@ -19,20 +19,27 @@ export class ClientEviction {
 
   /** Closes clients while all of them together take too much. Called several times a second. */
   check(): void {
-    const { doors, stats, logger, pool } = this.#host;
     const limitBytes = this.#limitBytes();
-    if (limitBytes === 0 || pool.control.figures.sum(Figure.clientBytes) <= limitBytes) return;
+    if (limitBytes === 0 || this.#host.pool.control.figures.sum(Figure.clientBytes) <= limitBytes) return;
+    this.closeLargest((takenBytes) => takenBytes - limitBytes);
+  }
+
+  /** Frees what `excessOf` returns for all clients' memory, but closes none below `leastBytes`. Returns how much. */
+  closeLargest(excessOf: (takenBytes: number) => number, leastBytes = 0): number {
+    const { doors, stats, logger } = this.#host;
     const taken = doors.each('clientSizes').flat();
     const ids: number[] = [];
-    let excess = taken.reduce((sum, { bytes }) => sum + bytes, 0) - limitBytes;
+    const excessBytes = excessOf(taken.reduce((sum, { bytes }) => sum + bytes, 0));
+    let freedBytes = 0;
     for (const { id, bytes } of taken.filter(({ noEvict }) => !noEvict).toSorted((a, b) => b.bytes - a.bytes)) {
-      if (excess <= 0) break;
-      excess -= bytes;
+      if (freedBytes >= excessBytes || bytes < leastBytes) break;
+      freedBytes += bytes;
       ids.push(id);
       stats.add(Counter.evictedClients, 1);
       logger.warning('Evicting client, which takes too much memory', { client: id, bytes });
     }
     if (ids.length > 0) tellDoors(this.#host, 'killClients', { ids, skipsMe: false, tests: [] }, 0);
+    return freedBytes;
   }
 
   /** Returns the limit in bytes. One that is given in percent is a part of maxmemory. */

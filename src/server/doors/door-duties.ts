@@ -68,7 +68,7 @@ export abstract class DoorDuties {
     const news = this.news = new NewsDesk<Client>({
       door, audience, trackedKeys, passOn,
       inOrder: (step) => node.door.deliveries.inOrder(step),
-      deliver: (client, bytes, length) => node.door.deliveries.push(client as Session, bytes, length),
+      deliver: (client, bytes, length, number) => node.door.deliveries.push(client as Session, bytes, length, number),
       onMissed: (client) => node.door.closeNow(client as Session),
       onBroken: (id) => tellDoors(node, 'breakRedirect', id),
       onLeft: (id) => tellDoors(node, 'dropGuest', id),
@@ -79,12 +79,14 @@ export abstract class DoorDuties {
     this.#node = node;
     this.#report = report;
     this.#limits = new ClientLimits(node);
-    this.#memory = new ClientMemory(node);
+    this.#memory = new ClientMemory(node, news.tracking);
     this.guard = new Guard(node, { ...guard, audit: () => this.audit, onDenial: (denial) => report({ kind: 'denial', denial }) });
     this.node = new DoorView(node, news, this.guard.access);
     this.forwarding = new DoorForwarding(node, soon, this.guard.logins);
     this.figures = new ClientFigures(node, news);
-    this.tasks = makeTasks(node, { news, forwarding: this.forwarding, ...(disconnectPrimary && { disconnectPrimary }) });
+    this.tasks = makeTasks(node, {
+      news, forwarding: this.forwarding, memory: this.#memory, ...(disconnectPrimary && { disconnectPrimary }),
+    });
     this.forgetters = [
       (session) => news.broker.leave(session),
       (session) => news.tracking.leave(session),

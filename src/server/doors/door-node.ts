@@ -40,6 +40,8 @@ export interface NodeTasks extends DoorTasks, ForwardingTasks {
   throttled(): Pick<Party, 'kind' | 'name' | 'connectionCount' | 'commandCount'>[];
   resetThrottled(): void;
   notableClients(): Clients;
+  /** Returns all memory to the system that the door's thread does not use. */
+  giveBack(): void;
   /** Returns the clients that count for maxmemory-clients. */
   clientSizes(): { readonly id: number; readonly bytes: number; readonly noEvict: boolean }[];
 }

@@ -10,17 +10,20 @@ import type { NewsDesk } from '../../messages/news-desk.ts';
 import type { DoorForwarding } from './forwarding.ts';
 import { runInternally } from './internal-client.ts';
 import { countsForLimit } from './client-figures.ts';
+import type { ClientMemory } from './client-memory.ts';
 import { clientsOf } from './notable-clients.ts';
 import type { DoorNode, NodeTasks } from './door-node.ts';
 
 export interface TaskParts {
   readonly news: NewsDesk<Client>;
   readonly forwarding: DoorForwarding;
+  readonly memory: Pick<ClientMemory, 'giveBack'>;
   /** Absent but in the main thread. */
   readonly disconnectPrimary?: () => void;
 }
 
-export function makeTasks(node: DoorNode, { news: { broker, tracking }, forwarding, disconnectPrimary }: TaskParts): NodeTasks {
+export function makeTasks(node: DoorNode, parts: TaskParts): NodeTasks {
+  const { news: { broker, tracking }, forwarding, memory, disconnectPrimary } = parts;
   const matching = (filter: ClientFilter): Session[] =>
     node.door.sessions.clients(testOf(filter, Math.floor(node.clock.now())));
   const inOrder = (step: () => void, behind?: Behind): void => void node.door.deliveries.inOrder(step, behind);
@@ -74,6 +77,7 @@ export function makeTasks(node: DoorNode, { news: { broker, tracking }, forwardi
     resetThrottled: () => node.door.throttle.resetCounts(),
     clientSizes: () => [...node.door.sessions].filter(countsForLimit).map((session) => ({ id: session.id, bytes: clientBytes(session), noEvict: session.modes.noEvict })),
     notableClients: () => clientsOf(node.door.sessions.clients(), node.clock.now()),
+    giveBack: () => memory.giveBack(),
     ...forwarding.tasks,
   };
 }

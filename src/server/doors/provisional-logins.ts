@@ -63,5 +63,5 @@ export class ProvisionalLogins {
 export function isOutdated(login: Login | undefined, access: AccessControl, cutoffMs: number = Infinity): boolean {
   if (login === undefined || (!login.isProvisional && login.uptimeMs <= cutoffMs)) return false;
   const [user, { proof }] = [access.find(login.user), login];
-  return !(user?.isOn === true && (user.needsNoPassword || proof === 'certificate' || user.passwords.includes(proof)));
+  return !(user?.isOn === true && (user.needsNoPassword || proof === 'certificate' || user.passwords.has(proof)));
 }

@@ -59,7 +59,8 @@ export class Services extends DoorDuties implements DoorServices {
     const isAll = databases === 'all';
     const isSync = awaitsFreeing!(request, isLazyByDefault);
     const freed = isSync ? whenFreed(this.wholeNode, isAll ? undefined : db) : undefined;
-    return isAll && this.wholeNode.persistence.saves.hasSavePoints ? this.#whenFlushSaved(freed) : freed;
+    const { saves } = this.wholeNode.persistence;
+    return isAll && (saves.hasSavePoints || saves.isRunning) ? this.#whenFlushSaved(freed) : freed;
   }
 
   async #whenFlushSaved(freed: Promise<void> | undefined): Promise<void> {
@@ -67,6 +68,8 @@ export class Services extends DoorDuties implements DoorServices {
     await freed;
     await this.wholeNode.order(() => ({ order: 'hello' }));
     await this.wholeNode.persistence.saves.saveAfterFlush();
+    // A snapshot keeps the keys in memory until it is cancelled.
+    if (freed !== undefined) await whenFreed(this.wholeNode);
   }
 
   noteArrival(uptimeMs = this.wholeNode.clock.uptimeMs()): number {

@@ -184,6 +184,10 @@ class StandInOutput extends Output {
     this.append(bytes, 0, bytes.length);
   }
 
+  override appendShared(bytes: Uint8Array, length: number): void {
+    this.append(bytes, 0, length);
+  }
+
   /** Returns the memory in which the door tells from now on how far the client has read (letters.ts). */
   follow(): Float64Array {
     this.writtenBytes = 0;

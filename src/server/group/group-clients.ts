@@ -20,7 +20,7 @@ import { InternalClient, runInternally } from '../doors/internal-client.ts';
 
 type Surroundings = Pick<Host, 'door' | 'doors' | 'clock' | 'config' | 'messages' | 'onFault' | 'runId'>;
 type Members = GroupObserver &
-  Pick<GroupNode, 'onChange' | 'onReachability' | 'calls' | 'isRecent' | 'users' | 'cutoffs'>;
+  Pick<GroupNode, 'onChange' | 'onReachability' | 'calls' | 'users' | 'cutoffs'>;
 
 /** The longest time for which a member that stops goes on passing commands to the new primary. */
 const drainMsMax = 500;
@@ -166,7 +166,7 @@ export class GroupClients implements Handover {
     const view = this.#group.view();
     const primary = view.primary?.name ?? '';
     this.#route = {
-      login: this.#group.calls.keyLoginAt(primary), isPrimaryRecent: this.#group.isRecent(primary),
+      login: this.#group.calls.keyLoginAt(primary),
       standing, isPrimary: view.state === 'leading' && standing.kind !== 'failing', handover: this.#stepOf(view, standing), memberId: this.#host.runId,
       reachable: new Set(standing.kind === 'failing' ? [] : view.members.filter(({ isReachable }) => isReachable).map(addressOf)),
       announcements: this.#announcements, streamEnds: this.#streamEnds, users: this.#group.users,
@@ -176,11 +176,11 @@ export class GroupClients implements Handover {
     this.#host.doors.each('followGroup', this.#route);
   }
 
-  #stepOf({ epoch, primary }: GroupView, standing: Standing): GroupRoute['handover'] {
+  #stepOf({ epoch }: GroupView, standing: Standing): GroupRoute['handover'] {
     const handover = this.#handover;
     if (handover === undefined || standing.kind === 'failing') return 'none';
     if (standing.kind === 'waiting' || epoch === handover.epoch) return 'holding';
-    return epoch === handover.epoch + 1 && (standing.kind === 'following' ? this.#group.isRecent(primary!.name) : handover.isSuccessor) ? 'moving' : 'none';
+    return epoch === handover.epoch + 1 && (standing.kind === 'following' || handover.isSuccessor) ? 'moving' : 'none';
   }
 
   #follow(): void {

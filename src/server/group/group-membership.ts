@@ -154,7 +154,7 @@ export class GroupMembership {
 
   /** Makes this server, which has run alone, the first primary. Its clients wait meanwhile. */
   async #found(values: ConfigValues): Promise<void> {
-    const { clock } = this.#host;
+    const { clock, config } = this.#host;
     checkGroupDirectives(values);
     const list = listedNames(values);
     const name = await findOwnName(list, values);
@@ -165,6 +165,9 @@ export class GroupMembership {
     const node = this.#join({ name, list, kept: undefined, path: stateFilePath(values), hasServed: true });
     node.start();
     while (node.view().state !== 'leading' && clock.uptimeMs() < endMs) await delay(1);
+    if (config.isGiven('appendonly')) return;
+    // Members have an AOF. This CONFIG SET runs after the present one, and a failure is in the log.
+    void config.configSet([['appendonly', 'yes']], { isLocal: true, isLoading: false }).catch(() => undefined);
   }
 
   /** Throws StartError if another member has another list. With `isFounding` all have to answer, and be new and empty. */

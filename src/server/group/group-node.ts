@@ -114,7 +114,9 @@ export class GroupNode implements Group {
     this.#seat = seat;
     this.#disk = new DiskWatch(seat.path, host);
     this.#failingDisk = new FailingDisk(host);
-    this.#hasBackup = (host.persistence.dump?.keyCount ?? 0) > 0 && (seat.kept === undefined || host.config.values.appendonly || replication.sync.reach.reach === undefined);
+    const expectsAof = host.config.values.appendonly && host.config.isGiven('appendonly');
+    this.#hasBackup = (host.persistence.dump?.keyCount ?? 0) > 0 &&
+      (seat.kept === undefined || expectsAof || replication.sync.reach.reach === undefined);
     this.founding = new FoundingSettings(host, !seat.hasServed && (seat.kept?.roster.epoch ?? 0) === 0);
     const member = new Member({
       name: seat.name, run: host.runId, list: seat.list, kept: seat.kept, logger: host.logger,
@@ -143,6 +145,7 @@ export class GroupNode implements Group {
       onApplied: () => this.#onStep(),
     });
     host.config.onChange(['group-settings'], () => this.#onStep());
+    this.files.onChange = () => this.#onStep();
   }
 
   /** The secret with which members log in at each other; undefined while each has its own settings. */
@@ -172,11 +175,6 @@ export class GroupNode implements Group {
   /** Whether the member has just begun, and may not have heard the others yet. */
   get isStarting(): boolean {
     return this.#member.isStarting && this.lastPrimary === undefined;
-  }
-
-  /** Whether another member is of a release that takes part in handovers. */
-  isRecent(name: string): boolean {
-    return this.#member.statusOf(name)?.wantsSettings !== undefined;
   }
 
   loginAt(name: string): string[] {
@@ -261,7 +259,7 @@ export class GroupNode implements Group {
   #statusFor(theirs: Status | undefined): Status {
     const status = this.#member.status();
     const stamp = theirs?.omittedSettings ?? theirs?.kept?.roster.settings?.stamp;
-    return theirs?.wantsSettings !== undefined && stamp === status.kept?.roster.settings?.stamp ? omitSettings(status) : status;
+    return theirs !== undefined && stamp === status.kept?.roster.settings?.stamp ? omitSettings(status) : status;
   }
 
   #tick(): void {
@@ -312,6 +310,7 @@ export class GroupNode implements Group {
       inherited: this.#keeper.inherited,
       uptimeMs: Math.ceil(this.#host.clock.uptimeMs()),
       filesDigest: this.files.digest,
+      proposals: this.files.proposalIds,
       memoryBytes: hostLimits().memoryBytes,
       lags: sync.primary?.lags() ?? {},
       slowDiskMs: this.#isSlow(this.#disk.syncMs) ? Math.round(this.#disk.syncMs) : undefined,
@@ -332,7 +331,7 @@ export class GroupNode implements Group {
     const { role, kept, primary, isEngaged } = this.#member;
     this.#keeper.look();
     const { epoch, version } = kept?.roster ?? {};
-    const settings = [this.#parts.settings.applied, this.#host.config.values['group-settings']];
+    const settings = [this.#parts.settings.applied, this.#host.config.values['group-settings'], this.files.digest];
     const bond = primary === undefined ? isEngaged : 'follows';
     const news = JSON.stringify([role, kept?.epoch, kept?.votedFor, epoch, version, bond, settings]);
     if (news === this.#told) return;

@@ -6,6 +6,7 @@
  * key, so it is replaced then, in steps that each wait for all members: all accept the next key, all use it, none accepts the former.
  */
 import type { AccessControl } from '../../acl/access-control.ts';
+import { hashRuleOf } from '../../acl/second-password.ts';
 import type { Logger } from '../../base/logger.ts';
 import { randomHexId } from '../../base/random-hex.ts';
 import { byteText, fromBytes } from '../../base/text-file.ts';
@@ -15,9 +16,11 @@ import type { Config } from '../../config/config.ts';
 import { groupWideNames } from '../../config/options.ts';
 import { type Cutoffs, cutoffsOf, escaped, type Settings, unescaped } from '../../group/status.ts';
 import { isOutdated } from '../doors/provisional-logins.ts';
-import { type Digests, isPasswordRule, itemsOfUsers, namesText } from '../settings/items.ts';
+import {
+  changesTo, defaultPasswords, type Digests, isPasswordRule, itemsOfUsers, namesText, passwordDirectives,
+} from '../settings/items.ts';
 import { retiredAfter } from '../settings/logins.ts';
-import { setDirectives } from '../settings/running-items.ts';
+import { changeItems, runningItems, setDirectives } from '../settings/running-items.ts';
 
 export interface SettingsHost {
   readonly config: Config;
@@ -46,6 +49,8 @@ export class GroupSettings {
   readonly #ownFiles: () => Digests;
   /** The settings of this member's configuration, while it insists on their password. */
   #configured: Settings | undefined;
+  /** This member's own values of the directives for which it could not take the group's. */
+  readonly #unshared = new Map<string, string>();
 
   constructor(host: SettingsHost, ownFiles: () => Digests) {
     this.#host = host;
@@ -68,15 +73,49 @@ export class GroupSettings {
     return isOutdated(login, this.#host.access, cutoffMs);
   }
 
+  /** Returns the lines of the group's users, which lack a password on which only this member insists. */
+  userLines(): readonly string[] {
+    const lines = this.#host.access.lines();
+    return this.lacksPassword ? withoutPasswords(lines, () => true) : lines;
+  }
+
+  /**
+   * Makes a change on the primary, and resolves with the settings after it. A password on which only this member
+   * insists must not get into them, unless the change sets that very password. So a random one stands in for it
+   * meanwhile, which keeps the port closed and can be told from all that the change sets.
+   */
+  async after(former: Settings, execute: () => Promise<unknown>): Promise<Settings> {
+    if (!this.lacksPassword) return await execute().then(() => this.current(former));
+    const own = changesTo(runningItems(this.#host), [...passwordDirectives, defaultPasswords]);
+    const [standIn, second] = [randomHexId(), unescaped(former.directives['requirepass-second'] ?? '')];
+    let next = former;
+    try {
+      await changeItems(this.#host, new Map([
+        ['requirepass', standIn], ['requirepass-second', second], [defaultPasswords, hashRuleOf(standIn)],
+      ]));
+      await execute();
+      const items = runningItems(this.#host);
+      const [isKept, nextSecond] = [items.get('requirepass') === standIn, items.get('requirepass-second')!];
+      // A second password has no effect without a first.
+      const idle = (isKept && nextSecond !== second ? [standIn, nextSecond] : [standIn]).map(hashRuleOf);
+      const lines = withoutPasswords(this.#host.access.lines(), (rule) => idle.includes(rule));
+      return next = this.current(former, lines, isKept ? { requirepass: '' } : {});
+    } finally {
+      if (isOpen(next)) await changeItems(this.#host, own);
+    }
+  }
+
   /** Returns what is in force here as the settings after `former`, or `former` itself if nothing has changed. */
-  current(former?: Settings): Settings {
-    const { config, access } = this.#host;
-    const users = access.lines().map(escaped);
-    const directives = { ...former?.directives, ...Object.fromEntries(config.configGet(groupWideNames).map(([name, text]) => [name, escaped(byteText(text))])) };
+  current(former?: Settings, lines = this.#host.access.lines(), overrides: Settings['directives'] = {}): Settings {
+    const users = lines.map(escaped);
+    const shared = this.#host.config.configGet(groupWideNames)
+      .filter(([name, text]) => former === undefined || this.#unshared.get(name) !== text)
+      .map(([name, text]) => [name, escaped(byteText(text))] as const);
+    const directives = { ...former?.directives, ...Object.fromEntries(shared), ...overrides };
     const digests = former === undefined ? this.#ownFiles() : this.declared;
     const declared = digests && Object.fromEntries([...digests.keys()].toSorted().map((name) => [escaped(name), digests.get(name)!]));
     const formerUsers = itemsOfUsers(former?.users.map(unescaped) ?? []);
-    const retired = retiredAfter(this.retired, formerUsers, itemsOfUsers(access.lines()));
+    const retired = retiredAfter(this.retired, formerUsers, itemsOfUsers(lines));
     const content = { users, directives, declared, retired, revision: this.revision ?? 0 };
     if (former === undefined) return { stamp: newStamp(), key: randomHexId(), ...content };
     const before = JSON.stringify([former.users, former.directives, former.declared, former.revision]);
@@ -120,6 +159,7 @@ export class GroupSettings {
   async #setDirectives(directives: Settings['directives']): Promise<string[]> {
     const { config, logger } = this.#host;
     const changed: string[] = [];
+    this.#unshared.clear();
     for (const [name, own] of config.configGet(groupWideNames.filter((known) => known in directives))) {
       const text = fromBytes(unescaped(directives[name]!));
       if (text === own) continue;
@@ -128,6 +168,7 @@ export class GroupSettings {
         await setDirectives(config, [[name, text]], { setsUsers: true });
       } catch (error) {
         if (!(error instanceof ConfigError)) throw error;
+        this.#unshared.set(name, own);
         logger.warning(`The group's ${name} cannot be set here: ${error.message}`);
       }
     }
@@ -152,6 +193,17 @@ function withPasswordOf(own: Settings, settings: Settings): Settings {
     directives: { ...settings.directives, requirepass: own.directives['requirepass']!, 'requirepass-second': own.directives['requirepass-second']! },
     users: settings.users.map((line) => (isDefault(line) ? line.replace(' nopass', ['', ...hashes].join(' ')) : line)),
   };
+}
+
+/** Takes passwords away from the default user, who needs none if those were all. */
+function withoutPasswords(lines: readonly string[], isMeant: (rule: string) => boolean): string[] {
+  return lines.map((line) => {
+    const words = line.split(' ');
+    const kept = words.filter((word) => !word.startsWith('#') || !isMeant(word));
+    if (!isDefault(line) || kept.length === words.length) return line;
+    // The line begins with `user default on` or `off`.
+    return (kept.some(isPasswordRule) ? kept : kept.toSpliced(3, 0, 'nopass')).join(' ');
+  });
 }
 
 function isDefault(line: string): boolean {

@@ -100,7 +100,7 @@ export class LoginCutoffs {
     return member.role === 'leading' || !settings.refuses(login, this.own()?.uptimeMs);
   }
 
-  /** Resolves with the revision in force on another member; 0 for an earlier release, undefined without an answer. */
+  /** Resolves with the revision in force on another member; 0 if it has none, undefined without an answer. */
   async revisionAt(name: string, timeoutMs: number): Promise<number | undefined> {
     const reply = await this.#parts.calls.call(name, ['GROUP', 'TELL'], timeoutMs);
     const status = reply instanceof Uint8Array ? statusIn(reply) : undefined;

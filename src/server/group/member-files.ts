@@ -9,13 +9,13 @@
  *
  * The configuration counts as it was at the start or the last GROUP APPLY, since an edit may be unfinished, or be meant for the next process.
  * Files with passwords count as they change (secret-watch.ts).
- * settings/resolve-settings.ts decides what a change does.
+ * settings/proposals.ts says which changes wait for a majority, and settings/resolve-settings.ts what a change does.
  */
 import { existsSync } from 'node:fs';
 import { isDefect } from '../../base/assert.ts';
 import { crypto } from '../../base/lazy-modules.ts';
 import { OneAtATime } from '../../base/one-at-a-time.ts';
-import { byteText, fromBytes } from '../../base/text-file.ts';
+import { byteText } from '../../base/text-file.ts';
 import type { Client } from '../../commands/call/client.ts';
 import type { FilesReport, GroupFiles } from '../../commands/call/group.ts';
 import { ConfigError } from '../../config/config-error.ts';
@@ -32,15 +32,15 @@ import {
 } from '../settings/differences.ts';
 import {
   defaultPasswords, differingNames, type Digests, digestsOf, isOpen, isSecret, type Items, namesText,
-  passwordDirectives, updated,
+  passwordDirectives, updated, withChanges,
 } from '../settings/items.ts';
 import { isAboutAccess } from '../settings/logins.ts';
+import { isHarmless, type Proposals, proposalsOf, waitingAmong } from '../settings/proposals.ts';
 import {
   changedSince, type Files, type Resolution, resolveSettings, type State,
 } from '../settings/resolve-settings.ts';
-import { runningItems, runningState, setDirectives, setItems } from '../settings/running-items.ts';
+import { runningItems, runningState, setItems } from '../settings/running-items.ts';
 import { appliedFilePath, AppliedFiles } from './applied-files.ts';
-import { ChartRecord } from './chart-record.ts';
 import type { GroupMembership } from './group-membership.ts';
 import type { SettingsHost } from './group-settings.ts';
 
@@ -54,6 +54,7 @@ interface Reading {
 }
 
 const secondsPerReading = 5;
+const passwordItems = [...passwordDirectives, defaultPasswords];
 
 export class MemberFiles implements GroupFiles {
   /** Resolves with the reason why the TLS files of a configuration cannot be used; else with ''. */
@@ -63,19 +64,21 @@ export class MemberFiles implements GroupFiles {
   /** Whether another member has connected to this one, which proves that it accepts the certificate all the same. */
   wasDialed = false;
   tlsError = '';
+  /** Called when other passwords count, which the other members have to learn. */
+  onChange: () => void = () => {};
   readonly #host: Surroundings;
   readonly #group: Membership;
   readonly #turns = new OneAtATime();
   #items: Items = new Map();
   #hashed: { readonly digests: Digests; readonly digest: string } | undefined;
   #record: AppliedFiles | undefined;
-  #chartRecord: ChartRecord | undefined;
   /** What the files had when they could last be read, and why they cannot be now. */
   #reading!: Reading;
   #readError = '';
   #refusal = '';
   #heldText: string | undefined;
   #report: { readonly stamp: string; readonly report: FilesReport } | undefined;
+  #proposed: { readonly stamp: string; readonly proposals: Proposals } | undefined;
   #seconds = 0;
   #isLookPlanned = false;
 
@@ -104,14 +107,18 @@ export class MemberFiles implements GroupFiles {
     return this.#hash().digest;
   }
 
+  /** A witness may have a file without the group's settings, so it proposes no removals. */
+  get proposalIds(): string[] {
+    const { witness } = this.#host.config.values;
+    return [...this.#proposals()].filter(([name]) => !witness || this.#items.has(name)).map(([, id]) => id);
+  }
+
   /** Called on any server, before anything has changed the values of its configuration. */
   open(): void {
     const { config } = this.#host;
     this.#noteReading(readFiles(config), config.readValues);
     this.#count(this.#reading.items);
-    if (config.values.group.length === 0) return;
-    this.#noteApplied([]);
-    this.#chartRecord = new ChartRecord(config.values.dir);
+    if (config.values.group.length > 0) this.#noteApplied([]);
   }
 
   /** Returns the record of a server that is or was a member. */
@@ -136,6 +143,7 @@ export class MemberFiles implements GroupFiles {
     this.#count(new Map([...this.#items, ...changed]));
     this.#noteReading(files, this.#reading.values);
     reportOverrides(this.#host, resolution);
+    this.onChange();
   }
 
   async everySecond(): Promise<void> {
@@ -153,8 +161,7 @@ export class MemberFiles implements GroupFiles {
     this.#isLookPlanned = true;
     await this.#turns.use(async () => {
       this.#isLookPlanned = false;
-      const refusal = await this.#closeOpenGroup() ?? await this.#declareChanges() ??
-        await this.#declareChartChanges() ?? '';
+      const refusal = await this.#closeOpenGroup() ?? await this.#declareChanges() ?? '';
       if (refusal !== '' && refusal !== this.#refusal) this.#host.logger.warning(`The group has not taken what has changed in this member's files: ${refusal}`);
       this.#refusal = refusal;
     });
@@ -193,7 +200,7 @@ export class MemberFiles implements GroupFiles {
     if (stamp === '') return undefined;
     if (this.#report?.stamp !== stamp) {
       const differences = [
-        ...groupDifferences(this.#reading.items, this.#applied.digests, runningItems(this.#host)),
+        ...groupDifferences(this.#reading.items, this.#applied.digests, this.#groupItems()),
         ...ownDifferences(this.#reading.values, config.readValues, config.values),
       ];
       const [applied, pruned] = [this.#preview(false), this.#preview(true)];
@@ -224,7 +231,7 @@ export class MemberFiles implements GroupFiles {
     try {
       const reply = await node!.changeSettings(by, ['GROUP', 'DECLARE', Buffer.from(text, 'latin1')], async () => {
         const { items, held, declared } = outcomeOf(declaration, this.#state(), settings.declared);
-        // The member is of an earlier release, or had older settings when it looked.
+        // The member had older settings when it looked.
         if (held.size > 0) throw new ConfigError(`ERR ${heldText(held)}`);
         const names = await setItems(this.#host, items);
         settings.declared = declared;
@@ -235,12 +242,6 @@ export class MemberFiles implements GroupFiles {
       if (error instanceof ConfigError) return error.message;
       throw error;
     }
-  }
-
-  /** Sets requirepass and its second in a way that a primary of any release knows. Resolves with the error, if there is one. */
-  async #setPasswords(pairs: readonly (readonly [name: string, value: string])[]): Promise<string | undefined> {
-    const reply = await this.#group.node!.changeSettings(undefined, ['CONFIG', 'SET', ...pairs.flat()], () => setDirectives(this.#host.config, pairs));
-    return reply && errorOf(reply);
   }
 
   #namesToApply(prunes: boolean): string[] {
@@ -257,21 +258,58 @@ export class MemberFiles implements GroupFiles {
     return runningState(this.#host, this.#group.settings.retired);
   }
 
-  /** Gives an open group this member's password. A group that has only just begun also gets this member's users. */
+  /** The items of the group, which differ from those in force here while this member insists on its password. */
+  #groupItems(): Items {
+    const running = runningItems(this.#host);
+    if (!this.#group.settings.lacksPassword) return running;
+    return withChanges(running, new Map(passwordItems.map((name) => [name, undefined])));
+  }
+
+  #proposals(): Proposals {
+    const { applied: stamp, declared } = this.#group.settings;
+    if (stamp === '') return new Map();
+    if (this.#proposed?.stamp !== stamp) {
+      const proposals = proposalsOf(this.#items, this.#groupItems(), declared ?? this.#applied.digests);
+      this.#proposed = { stamp, proposals };
+    }
+    return this.#proposed.proposals;
+  }
+
+  /** Returns the items that may not change yet, since too few members' files agree. */
+  #waitingAmong(due: readonly string[]): string[] {
+    if (due.length === 0) return [];
+    const [proposals, accepted] = [this.#proposals(), this.#group.node!.peers.majorityProposals()];
+    const lone = due.filter((name) => proposals.has(name) && !accepted.has(proposals.get(name)!));
+    return waitingAmong(due, lone, this.#items);
+  }
+
+  /** Whether the files have something else than the group has last taken from any files. */
+  #isNew(name: string): boolean {
+    const { declared } = this.#group.settings;
+    return declared === undefined || declared.get(name) !== this.digests.get(name);
+  }
+
+  /**
+   * A new group has the files of its first primary, which are one member's too. So what this member's files name
+   * counts as changed, while the group has no keys that could suffer from that, or is open.
+   */
+  #doubtFirstPrimary(): void {
+    const { node, settings: { revision, declared } } = this.#group;
+    if (revision !== 0 || declared === undefined || !this.#applied.isNew) return;
+    const names = [...this.#items.keys()]
+      .filter((name) => this.#applied.digests.get(name) !== declared.get(name) && !isHarmless(name));
+    if (names.length === 0) return;
+    if (!node!.peers.areKeysHeld) this.#noteApplied(names, declared);
+    else if (isOpen(this.#groupItems())) this.#noteApplied(names.filter(isAboutAccess), declared);
+  }
+
+  /** Gives an open group the password on which this member insists, once a majority has it. */
   async #closeOpenGroup(): Promise<string | undefined> {
-    const [{ access, config, logger }, { node, settings }] = [this.#host, this.#group];
-    if (!this.#hasPrimary()) return undefined;
-    const beginsOpen = settings.revision === 0 && this.#applied.isNew && !access.needsPassword &&
-      !isOpen(resolveSettings({ files: this.counted }).items);
-    if (!beginsOpen && !settings.lacksPassword) return undefined;
-    const hasLine = node!.peers.primaryTakesFiles && this.#items.get(defaultPasswords)?.startsWith('#') === true;
-    const due = beginsOpen ? [...this.#items.keys()].filter(isAboutAccess) : [...passwordDirectives, defaultPasswords];
-    const { exposure } = resolveSettings({ files: this.counted, current: this.#state(), due, isRequested: true });
-    if (exposure === 'nobody' && beginsOpen) return undefined;
-    const refusal = beginsOpen || hasLine ? await this.#declare('apply', due)
-      : await this.#setPasswords(config.configGet(passwordDirectives));
+    if (!this.#hasPrimary() || !this.#group.settings.lacksPassword) return undefined;
+    if (!this.#proposals().has('requirepass') || this.#waitingAmong(passwordItems).length > 0) return undefined;
+    const refusal = await this.#declare('apply', passwordItems);
     if (refusal !== undefined) return refusal;
-    logger.warning("The group had no password, and now has that of this member's configuration");
+    this.#host.logger.warning("The group had no password, and now has that of this member's configuration");
     return undefined;
   }
 
@@ -279,14 +317,16 @@ export class MemberFiles implements GroupFiles {
     const { node, settings: { declared } } = this.#group;
     if (!this.#hasPrimary()) return undefined;
     if (this.#record === undefined) this.#noteApplied([]);
+    this.#doubtFirstPrimary();
     const own = changedSince(this.#applied.digests, this.digests, this.#reading.files);
     const allAgree = (own.length > 0 || node!.peers.isLeading) && node!.peers.allHaveFiles(this.digest);
     const agreed = declared !== undefined && allAgree ? changedSince(declared, this.digests, this.#reading.files) : [];
     const unanimous = allAgree ? own : [];
-    const names = this.#fittingAmong(this.#safeAmong([...new Set([...own, ...agreed])], unanimous), agreed);
-    if (!node!.peers.primaryTakesFiles) return await this.#declarePasswords(names);
+    const due = [...new Set([...own, ...agreed])];
+    const waiting = allAgree ? [] : this.#waitingAmong(due.filter((name) => this.#isNew(name)));
+    const names = this.#fittingAmong(this.#safeAmong(due, waiting, unanimous), agreed);
     if (declared === undefined) {
-      // Earlier releases had no such users, so these are new.
+      // Stored settings without that record predate such users, so these are new.
       const users = this.#host.config.values['user-password-file'].map(([user]) => byteText(user));
       names.push(...users.flatMap((user) => [`user ${user}`, `passwords ${user}`]));
     } else if (names.length === 0) {
@@ -300,19 +340,15 @@ export class MemberFiles implements GroupFiles {
     return refusal;
   }
 
-  /** A rollout reaches pod 0 last. So all members have their new memory limits, and the group may have recorded these files as applied. */
-  async #declareChartChanges(): Promise<string | undefined> {
-    const record = this.#chartRecord;
-    if (record?.exists !== true || !this.#hasPrimary() || this.#host.disk.isStalled) return undefined;
-    const refusal = await this.#declare('apply', await record.changedNames(this.#items, runningItems(this.#host)));
-    if (refusal === undefined) record.remove();
-    return refusal;
-  }
-
   /** Leaves out the changes that are held back, and logs them once. */
-  #safeAmong(names: string[], unanimous: readonly string[]): string[] {
-    const held = names.length === 0 ? new Map<string, string>()
-      : outcomeOf(this.#declaration('changed', names, unanimous), this.#state(), this.#group.settings.declared).held;
+  #safeAmong(names: string[], waiting: readonly string[], unanimous: readonly string[]): string[] {
+    const held = new Map(waiting.map((name) => [name, "no majority of the members' files has it"]));
+    const rest = names.filter((name) => !held.has(name));
+    if (rest.length > 0) {
+      const declaration = this.#declaration('changed', rest, unanimous);
+      const outcome = outcomeOf(declaration, this.#state(), this.#group.settings.declared);
+      for (const [name, reason] of outcome.held) held.set(name, reason);
+    }
     const text = heldText(held);
     if (text !== undefined && text !== this.#heldText) {
       this.#host.logger.warning(`${text}. Correct this member's files, or run "tessera group apply" if they are right`);
@@ -331,15 +367,6 @@ export class MemberFiles implements GroupFiles {
     return names.filter((name) => name !== 'maxmemory');
   }
 
-  async #declarePasswords(changed: readonly string[]): Promise<string | undefined> {
-    const names = changed.filter((name) => passwordDirectives.includes(name) && this.#items.get('requirepass'));
-    if (names.length === 0) return undefined;
-    const { digests } = this;
-    const refusal = await this.#setPasswords(names.map((name) => [name, fromBytes(this.#items.get(name) ?? '')]));
-    if (refusal === undefined) this.#noteApplied(names, digests);
-    return refusal;
-  }
-
   #declaration(mode: Declaration['mode'], names: readonly string[], unanimous: readonly string[]): Declaration {
     const { hasAclFile } = this.#reading.files;
     return { mode, names, files: Object.fromEntries(this.#items), hasAclFile, unanimous };
@@ -349,7 +376,6 @@ export class MemberFiles implements GroupFiles {
     mode: Declaration['mode'], names: readonly string[],
     { by, unanimous = [] }: { readonly by?: Client; readonly unanimous?: readonly string[] } = {},
   ): Promise<string | undefined> {
-    if (!this.#group.node!.peers.primaryTakesFiles) return errors.earlierPrimary;
     const { digests } = this;
     const refusal = await this.take(by, JSON.stringify(this.#declaration(mode, names, unanimous)));
     if (refusal === undefined) this.#noteApplied(names, digests);
@@ -398,7 +424,7 @@ export class MemberFiles implements GroupFiles {
 
   #count(items: Items): void {
     this.#items = items;
-    this.#hashed = this.#report = undefined;
+    this.#hashed = this.#report = this.#proposed = undefined;
   }
 
   #hash(): { readonly digests: Digests; readonly digest: string } {

@@ -1,21 +1,15 @@
 /** Reads from the other members' statuses what member-files.ts has to know of them. */
 import type { Member } from '../../group/member.ts';
-import type { Status } from '../../group/status.ts';
+import { majorityOf, type Status } from '../../group/status.ts';
 
 /** Hosts of one size report slightly different amounts of memory. */
 const sameMemoryShare = 0.98;
 
 export class PeerFiles {
-  readonly #member: Pick<Member, 'members' | 'primary' | 'status' | 'statusOf'>;
+  readonly #member: Pick<Member, 'members' | 'status' | 'statusOf'>;
 
-  constructor(member: Pick<Member, 'members' | 'primary' | 'status' | 'statusOf'>) {
+  constructor(member: Pick<Member, 'members' | 'status' | 'statusOf'>) {
     this.#member = member;
-  }
-
-  /** False while the primary is of a release without GROUP DECLARE. */
-  get primaryTakesFiles(): boolean {
-    const { primary } = this.#member;
-    return primary === undefined || primary.filesDigest !== undefined;
   }
 
   /** Whether another member that holds data may have less memory than this one. That of a witness says nothing about the data. */
@@ -34,6 +28,20 @@ export class PeerFiles {
     const own = this.#member.status();
     return this.#others(own)
       .every((other) => other?.filesDigest === digest && other.appliedSettings === own.appliedSettings);
+  }
+
+  /** Returns the ids of the changes that the files of a majority propose. */
+  majorityProposals(): Set<string> {
+    const own = this.#member.status();
+    const votes = Map.groupBy([own, ...this.#others(own)].flatMap((status) => status?.proposals ?? []), (id) => id);
+    const needed = majorityOf(this.#member.members);
+    return new Set(votes.keys().filter((id) => votes.get(id)!.length >= needed));
+  }
+
+  /** Whether any member is known to have keys. */
+  get areKeysHeld(): boolean {
+    const own = this.#member.status();
+    return [own, ...this.#others(own)].some((status) => status?.hasKeys === true);
   }
 
   #others(own: Status): (Status | undefined)[] {

@@ -14,7 +14,7 @@ import { type Logins, surveyMember } from './member-link.ts';
 import { publish, switchEvents } from './sentinel-events.ts';
 
 type Surroundings = Pick<Host, 'clock' | 'config' | 'doors' | 'logger' | 'messages' | 'onFault' | 'runId'>;
-type Findings = Pick<GroupRoute, 'login' | 'isPrimaryRecent' | 'reachable' | 'loadingRevision'>;
+type Findings = Pick<GroupRoute, 'login' | 'reachable' | 'loadingRevision'>;
 
 export interface Scouted {
   readonly me: string;
@@ -32,7 +32,7 @@ const periodMs = 250;
 
 /** Has commands wait for the first answers of the search. Called before any client can connect. */
 export function awaitScout(host: Surroundings): void {
-  tell(host, { kind: 'waiting', error: loading }, { login: undefined, isPrimaryRecent: false, reachable: new Set() });
+  tell(host, { kind: 'waiting', error: loading }, { login: undefined, reachable: new Set() });
 }
 
 export class Scout implements GroupObserver {
@@ -122,10 +122,9 @@ export class Scout implements GroupObserver {
         primary: { ...addressOf(primary.name), address: addressText(primary.name), isUp: true, runId },
       };
     const findings: Findings = {
-      login, isPrimaryRecent: primary?.wantsSettings !== undefined,
+      login,
       reachable: new Set(statuses.map(({ name }) => addressText(name))),
-      // A primary of an earlier release tells no revision, and takes none.
-      loadingRevision: primary?.appliedRevision === undefined ? undefined : revision,
+      loadingRevision: revision,
     };
     // With each new route, the time for which commands wait begins again.
     const news = JSON.stringify([standing, findings, [...findings.reachable]]);

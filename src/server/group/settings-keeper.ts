@@ -144,11 +144,11 @@ export class SettingsKeeper {
     if (member.role !== role) return errorReply(errors.notLeading);
     await this.#apply();
     const former = this.#stored();
-    await execute();
-    const changed = former && settings.current(former);
+    if (former === undefined) return void await execute();
+    const changed = await settings.after(former, execute);
     if (changed === former) return undefined;
     const { epoch } = member.kept!;
-    const next = await cutoffs.addTo(changed!, former!);
+    const next = await cutoffs.addTo(changed, former);
     await settings.apply(next);
     // If this fails, the next look puts those of the roster in force again.
     const isStored = member.kept!.epoch === epoch && await member.write(() => ({ settings: next }));
@@ -188,7 +188,7 @@ export class SettingsKeeper {
     return { settings: this.#parts.settings.current() };
   }
 
-  /** Returns `group-settings` of each member; undefined for one that is silent or of an earlier release. */
+  /** Returns `group-settings` of each member; undefined for one that is silent. */
   #wishes(): (string | undefined)[] {
     return [this.#host.config.values['group-settings'], ...this.#others().map((status) => status?.wantsSettings)];
   }

@@ -69,7 +69,7 @@ export class NodeKeySurveys implements KeySurveys {
 
   /** Takes samples if it is told how much to expect. They get sparser if there turns out to be more. */
   async #survey(databases: readonly number[], question: PrefixQuestion, expected?: Amount): Promise<{ usage: Usage; samples: SampledKey[] }> {
-    const { match, visibleIn, idleSeconds = usualIdleSeconds, isWanted } = question;
+    const { match, visibleIn, idleSeconds = usualIdleSeconds, isRestricted, isWanted } = question;
     const samples: SampledKey[] = [];
     let usage = sumOf([]);
     const orderAt = (cursor: WalkCursor): ShardOrder => {
@@ -77,7 +77,8 @@ export class NodeKeySurveys implements KeySurveys {
         bytesPerSample: Math.max(expected.bytes, usage.bytes) / samplesByBytes,
         keysPerSample: Math.max(expected.keyCount, usage.keyCount) / samplesByCount,
       };
-      return { order: 'survey-keys', cursor, wish: { patterns: [match], visible: visibleIn(cursor.db), idleSeconds, ...density } };
+      const wish = { patterns: [match], visible: visibleIn(cursor.db), idleSeconds, isRestricted, ...density };
+      return { order: 'survey-keys', cursor, wish };
     };
     await this.#walk(databases, orderAt, (step: SurveyStep) => {
       usage = sumOf([usage, ...step.usages]);

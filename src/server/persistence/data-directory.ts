@@ -3,7 +3,8 @@
  * a look at the paths shows that. A directory is told from a copy in its place by its inode, which the system does not
  * give to another one while the node has a file open in it.
  *
- * Nothing is written anew unasked while the node runs, since an operator may be putting a backup in place.
+ * Writes are refused while the files are lost. Nothing is written anew unasked while the node runs, since an operator
+ * may be putting a backup in place.
  */
 import { dirname, resolve } from 'node:path';
 import { fileSystem } from '../../base/lazy-modules.ts';
@@ -21,7 +22,7 @@ import { incrementName, manifestName } from '../../persistence/manifest.ts';
 import { PersistenceError } from '../../persistence/persistence-error.ts';
 import type { Host } from '../host.ts';
 import { reenterDirectory } from '../threads/working-directory.ts';
-import { fingerprintOf, noteVerdict, noteWrittenMs, type UnloadedFile } from './dump-age.ts';
+import { fingerprintOf, neverUsedMs, noteVerdict, noteWrittenMs, type UnloadedFile } from './dump-age.ts';
 
 type Surroundings = Pick<Host, 'clock' | 'config' | 'logger' | 'pool'>;
 
@@ -32,7 +33,7 @@ export interface KeptFiles {
   /** Undefined unless the append-only files of `generation` are being written. */
   readonly logLengths: object | undefined;
   readonly isOn: boolean;
-  readonly saves: { readonly hasSavePoints: boolean };
+  readonly saves: { readonly hasSavePoints: boolean; noteLoss(isLost: boolean): void };
 }
 
 /** The directory is looked at every second, and the files in it this often. */
@@ -69,12 +70,15 @@ export class DataDirectory {
     if (kind === 'logs' || !this.#files.isOn) this.#setLoss('');
   }
 
-  /** Notes that the append-only files have had the data until now, and with it all of the snapshot at `dumpPath`. */
-  async noteUse(dumpPath?: string): Promise<void> {
+  /**
+   * Notes that the append-only files have had the data until now, and with it all of the snapshot at `dumpPath`.
+   * An export is what BGREWRITEAOF writes while the AOF is off.
+   */
+  async noteUse(dumpPath?: string, isExport = false): Promise<void> {
     const { root } = this.#files;
     if (this.loss !== '') return;
     const verdict = dumpPath === undefined ? undefined : noteVerdict(root, dumpPath, 'covered');
-    await Promise.all([verdict, noteWrittenMs(root, this.#host.clock.now())]);
+    await Promise.all([verdict, noteWrittenMs(root, isExport ? neverUsedMs : this.#host.clock.now())]);
   }
 
   everySecond(): void {
@@ -162,6 +166,7 @@ export class DataDirectory {
   #setLoss(loss: string): void {
     if (loss === this.loss) return;
     this.loss = loss;
+    this.#files.saves.noteLoss(loss !== '');
     reenterDirectory();
     if (loss === '') this.#host.logger.notice('The data files are in place again');
     else this.#host.logger.warning(`WARNING ${loss}, so a start would not find the data that is in memory`);

@@ -1,5 +1,5 @@
 /**
- * Tells whether dump.rdb or the append-only files have the later data, for the warnings of ignored-dump.ts and
+ * Tells whether dump.rdb or the append-only files have the later data, for ignored-dump.ts and
  * unloaded-files.ts. A copy, a restored volume or `touch` changes the times of files, so this goes by contents. A
  * snapshot has its time in its header. Append-only files have none, so two notes lie beside them:
  *
@@ -7,7 +7,7 @@
  *   tessera.written    when the node last opened or closed them, or saved; beside those of Redis also their sizes
  *
  * Files of Redis and of earlier releases come without the second note. Their own times are all there is, so those are
- * used once, and the result is noted. No load depends on either note.
+ * used once, and the result is noted.
  */
 import { statSync } from 'node:fs';
 import { ignoreSystemError, replaceFile } from '../../base/durable-file.ts';
@@ -22,6 +22,9 @@ export interface UnloadedFile {
 }
 
 export type Verdict = 'covered' | 'newer';
+
+/** The time in `tessera.written` of files that were written once, and on which no reply has relied. */
+export const neverUsedMs = 0;
 
 const fingerprintName = 'tessera.snapshot';
 const writtenName = 'tessera.written';

@@ -8,6 +8,7 @@ import { beginLoading, type LoadingHost, loadWithCommands } from './foreign-load
 import type { Host } from '../host.ts';
 import { allLeftOut, tellLeftOut, watchValues } from './odd-values.ts';
 import { ParallelLoad } from './parallel-load.ts';
+import { withPlainDump } from './plain-dump.ts';
 import { replaceFunctions } from './replace-functions.ts';
 import type { LoadWatch } from './load-watch.ts';
 
@@ -35,7 +36,11 @@ export class DumpFile {
   }
 
   /** Loads the file at `path`. Shards may have keys already if `isMerged`. Throws PersistenceError. */
-  async load(path: string, isMerged = false): Promise<void> {
+  load(path: string, isMerged = false): Promise<void> {
+    return withPlainDump(path, (plainPath) => this.#load(plainPath, isMerged));
+  }
+
+  async #load(path: string, isMerged: boolean): Promise<void> {
     const { config: { values }, clock, pool } = this.#server;
     const startMs = clock.now();
     const plan: DumpPlan = {

@@ -1,7 +1,7 @@
 /**
  * Loads commands that redis-server has logged. They may concern keys of several shards, so they go through the door like those of
- * a client. As in redis-server, nothing expires meanwhile and maxmemory does not hold. A command that is answered with an error
- * failed on the server that logged it too, so the failure is logged and loading goes on.
+ * a client. As in redis-server, nothing expires meanwhile and maxmemory does not hold. An error that the server which
+ * logged the command would give too is logged, and loading goes on. Any other error stops the load.
  */
 import { foreignChunkBytes } from '../../base/capacities.ts';
 import type { Logger } from '../../base/logger.ts';
@@ -13,6 +13,7 @@ import { diskFiles } from '../../persistence/files.ts';
 import { PersistenceError } from '../../persistence/persistence-error.ts';
 import { LeftOut } from '../../persistence/rdb/left-out.ts';
 import * as errors from '../../protocol/errors.ts';
+import { hasFailedThereToo, isCausedByData } from '../../replication/replay-errors.ts';
 import { InternalClient } from '../doors/internal-client.ts';
 import type { Host } from '../host.ts';
 import { loadInPlace } from './load-in-place.ts';
@@ -172,9 +173,16 @@ class Failures {
         + 'On the server that wrote the file, delete that key and run BGREWRITEAOF, then start again with the new files. '
         + 'Or set skip-unreadable-keys to yes, and the rest is loaded without it');
     }
+    const isOwn = !hasFailedThereToo(reply) && !isCausedByData(reply, name);
+    if (isOwn && !this.#leftOut.takesRest) {
+      throw new PersistenceError(
+        `${path} cannot be loaded: its command ${name} at byte ${offset} cannot be applied here (${reply}). ` +
+          'On the server that wrote it, run BGREWRITEAOF, which leaves values in place of commands, then start again',
+      );
+    }
     this.#count++;
     if (this.#count > failuresShownMax) return;
-    this.#logger.warning(`${name} in the append only file answers with an error, as it did when it was written`, { reply, path, offset });
+    this.#logger.warning(`${name} in the append only file answers with an error, ${isOwn ? 'and is left out' : 'as it did when it was written'}`, { reply, path, offset });
   }
 
   end(): void {

@@ -8,7 +8,7 @@
  *   start, redis-server's      the commands go through the door like a client's; then as if nothing was there
  *   start, damaged files       where other nodes have the data, they are moved aside; then as if nothing was there
  *
- * With `appendonly no` dump.rdb alone is loaded, as in Redis.
+ * With `appendonly no` dump.rdb alone is loaded, unless append-only files beside it have newer data.
  */
 import { constants } from 'node:os';
 import { resolve } from 'node:path';
@@ -48,7 +48,7 @@ import { RdbSaves } from './rdb-saves.ts';
 import { type TakeOverHost, takeOverFile } from '../replication/staged-sync.ts';
 import { SnapshotError, Snapshots, type SnapshotsHost } from './snapshots.ts';
 import { LogThread } from './start-log-thread.ts';
-import { recordSavedLogs, reportIgnoredLogs } from './unloaded-files.ts';
+import { filesOf, recordSavedLogs, refuseNewerLogs } from './unloaded-files.ts';
 import { unsavedError } from './unsaved-error.ts';
 
 /** What is needed of the node: for snapshots, for taking over a data set, and for the append-only files. */
@@ -281,7 +281,7 @@ export class Persistence {
 
   /** Writes append-only files with what is in memory, and leaves them at that. Throws PersistenceError. */
   async writeOnce(): Promise<void> {
-    await this.#beginLogs();
+    await this.#beginLogs(true);
     await this.#endLogs();
     this.#unlock();
   }
@@ -353,11 +353,11 @@ export class Persistence {
 
   async #loadWithoutLogs(): Promise<void> {
     const { path: dumpPath } = this.#dump;
-    const { appendfilename: appendFilename, witness } = this.#server.config.values;
-    if (witness) return;
+    const { values } = this.#server.config;
+    if (values.witness) return;
+    await refuseNewerLogs(filesOf(values));
     if (dumpPath !== undefined) await this.#dump.load(dumpPath);
     if (dumpPath !== undefined) this.saves.noteLoaded();
-    this.directory.unloaded = await reportIgnoredLogs(this.#logger, { root: this.root, appendFilename, dumpPath });
   }
 
   plan(): Promise<RecoveryPlan> {
@@ -463,13 +463,13 @@ export class Persistence {
     });
   }
 
-  async #beginLogs(): Promise<void> {
+  async #beginLogs(isExport = false): Promise<void> {
     await this.lock();
     try {
       // Replies wait for that thread as soon as shards log.
-      await this.#logThread.start();
+      await Promise.all([this.#logThread.start(), isExport && this.directory.noteUse(undefined, true)]);
       await this.#beginGeneration([], true);
-      await this.directory.noteUse(this.#dump.path);
+      await this.directory.noteUse(this.#dump.path, isExport);
     } catch (error) {
       this.#unlock();
       throw error;

@@ -4,14 +4,14 @@
  */
 import { join } from 'node:path';
 import { isDefect } from '../../base/assert.ts';
-import { fileSystem } from '../../base/lazy-modules.ts';
 import type { Logger } from '../../base/logger.ts';
 import { Setting } from '../../channel/control.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import type { Saves } from '../../commands/call/saves.ts';
 import type { SavePoint } from '../../config/list-kinds.ts';
-import { options, type ConfigValues } from '../../config/options.ts';
+import type { ConfigValues } from '../../config/options.ts';
 import { readableError } from '../../persistence/file-error.ts';
+import { misconfAof } from '../../protocol/errors.ts';
 import { unsavedSnapshot } from '../../protocol/persistence-errors.ts';
 import type { Host } from '../host.ts';
 import type { RunningSnapshot, Snapshots } from './snapshots.ts';
@@ -53,7 +53,6 @@ export class RdbSaves implements Saves {
   #changes = 0;
   #countedChanges = 0;
   #savedChanges = 0;
-  #hasCheckedMode = false;
   #triedMs = 0;
   /** Whether no client writes after the snapshot that is under way. */
   #isLast = false;
@@ -62,10 +61,13 @@ export class RdbSaves implements Saves {
   /** Whether FLUSHALL has made the running snapshot outdated, and whether anything else has asked for that snapshot. */
   #isOutdated = false;
   #isAskedFor = false;
+  /** Whether SAVE or a shutdown waits for the running snapshot. */
+  #isAwaited = false;
+  #areFilesLost = false;
   /** The number of FLUSHALLs that have been seen to, and the snapshot that the last has caused. */
   #flushCount = 0;
   #afterFlush: Promise<void> | undefined;
-  /** Whether `appendonly` has been on since the start. Files that CONFIG SET begins may be incomplete, or unknown to the next start. */
+  /** Whether `appendonly yes` was configured and has stayed. Any other AOF may be unknown to the next start. */
   #wasAlwaysLogged: boolean;
 
   constructor(server: Surroundings, snapshots: Snapshots, logger: Logger, others: OtherFiles) {
@@ -74,7 +76,7 @@ export class RdbSaves implements Saves {
     this.#logger = logger;
     this.#others = others;
     this.lastSavedMs = server.clock.now();
-    this.#wasAlwaysLogged = server.config.values.appendonly;
+    this.#wasAlwaysLogged = server.config.values.appendonly && server.config.isGiven('appendonly');
     server.config.onChange(['appendonly'], () => { this.#wasAlwaysLogged = false; });
     server.config.onChange(['stop-writes-on-bgsave-error', 'save', 'appendonly'], () => this.#judgeWrites());
   }
@@ -94,8 +96,16 @@ export class RdbSaves implements Saves {
     this.lastSavedMs = this.#server.clock.now();
   }
 
-  async save(): Promise<void> {
+  /** Notes whether the data files have been deleted or replaced. */
+  noteLoss(isLost: boolean): void {
+    this.#areFilesLost = isLost;
+    this.#judgeWrites();
+  }
+
+  async save(isAwaited = true): Promise<void> {
+    if (!this.hasSavePoints) this.skipFlushes();
     this.#isAskedFor = true;
+    this.#isAwaited ||= isAwaited;
     await (this.#running ??= this.#saveUntilCurrent());
   }
 
@@ -108,7 +118,7 @@ export class RdbSaves implements Saves {
 
   /** As in Redis, a running snapshot is given up, and a failure of this one alone stops no writes. */
   async saveAfterFlush(): Promise<void> {
-    if (this.skipFlushes() && this.hasSavePoints) {
+    if (this.skipFlushes() && (this.hasSavePoints || (this.isRunning && !this.#isAwaited))) {
       this.#isOutdated = true;
       this.#snapshot?.cancel();
       this.#afterFlush = (this.#running ??= this.#saveUntilCurrent()).catch(() => undefined);
@@ -151,10 +161,10 @@ export class RdbSaves implements Saves {
     return this.#savePoints.length > 0;
   }
 
-  /** The save points that apply. Where append-only files hold the data, the default ones do not. */
+  /** The save points that apply. Where append-only files hold the data, only those that somebody has set do. */
   get #savePoints(): readonly SavePoint[] {
-    const { save } = this.#server.config.values;
-    return this.#wasAlwaysLogged && options.save.format(save) === options.save.format(options.save.fallback) ? [] : save;
+    const { config } = this.#server;
+    return this.#wasAlwaysLogged && !config.isGiven('save') ? [] : config.values.save;
   }
 
   get #isEmpty(): boolean {
@@ -170,16 +180,16 @@ export class RdbSaves implements Saves {
       .find(({ seconds, changeCount }) => this.changesSince >= changeCount && nowMs - this.lastSavedMs > seconds * 1000);
     if (due === undefined) return;
     this.#logger.notice(`${due.changeCount} changes in ${due.seconds} seconds. Saving...`);
-    this.save().catch(() => undefined);
+    this.save(false).catch(() => undefined);
   }
 
   async #saveUntilCurrent(): Promise<void> {
     try {
       do await this.#save();
-      while (this.#isOutdated);
+      while (this.#isOutdated && (this.hasSavePoints || this.#isAwaited));
     } finally {
       this.#running = undefined;
-      this.#isAskedFor = false;
+      this.#isAskedFor = this.#isAwaited = this.#isOutdated = false;
     }
   }
 
@@ -199,7 +209,6 @@ export class RdbSaves implements Saves {
       const byteCount = await this.#write(values, begin);
       const path = join(values.dir, values.dbfilename);
       await this.#others.onSaved(path);
-      await this.#checkMode(path);
       this.hasFailed = false;
       this.failureCount = 0;
       this.lastSavedMs = clock.now();
@@ -225,14 +234,16 @@ export class RdbSaves implements Saves {
 
   /**
    * Makes the door refuse writes while snapshots fail, if there are save points: whoever relies on snapshots has to learn that
-   * there are none.
+   * there are none. The same holds while the data files are lost.
    */
   #judgeWrites(): void {
     const { config: { values }, door, pool } = this.#server;
-    const refuses = this.hasFailed && values['stop-writes-on-bgsave-error'] && this.hasSavePoints;
-    door.refusals.set({ unsavedSnapshot: refuses ? unsavedSnapshot : '' });
+    const lacksSnapshot = (this.hasFailed || this.#areFilesLost) && this.hasSavePoints;
+    let refusal = lacksSnapshot && values['stop-writes-on-bgsave-error'] ? unsavedSnapshot : '';
+    if (this.#areFilesLost && values.appendonly) refusal = misconfAof('No such file or directory');
+    door.refusals.set({ unsavedSnapshot: refusal });
     // The door cannot know whether a script without flags will write, so redis.call checks this setting.
-    pool.control.settings[Setting.snapshotStopsWrites] = Number(refuses);
+    pool.control.settings[Setting.snapshotStopsWrites] = Number(refusal !== '');
   }
 
   async #write(values: ConfigValues, begin: () => void): Promise<number> {
@@ -260,14 +271,6 @@ export class RdbSaves implements Saves {
     if (this.#isOutdated) snapshot!.cancel();
     begin();
     return await snapshot!.done;
-  }
-
-  /** Warns once if password hashes have gone into a file that was world-readable before, and so still is. */
-  async #checkMode(path: string): Promise<void> {
-    if (this.#hasCheckedMode || this.#snapshots.savedSettings() === '') return;
-    this.#hasCheckedMode = true;
-    const isOpen = await fileSystem().stat(path).then(({ mode }) => (mode & 0o004) !== 0, () => false);
-    if (isOpen) this.#logger.warning(`${path} is world-readable, and has the users with their password hashes. Later snapshots keep a "chmod o-r"`);
   }
 
   /** Returns the number of changes since the start. The shards' counters begin anew with CONFIG RESETSTAT. */

@@ -83,9 +83,9 @@ export class Snapshots {
     this.#server = server;
   }
 
-  /** Resolves when a snapshot can begin: a thread is ready for it, and the data is complete. */
+  /** Resolves when a snapshot can begin: threads are ready for it, and the data is complete. */
   async prepare(): Promise<void> {
-    await this.#threads.run({}, { name: 'prepare' });
+    await Promise.all([this.#threads.run({}, { name: 'prepare' }), this.#server.workers.prepareToSave()]);
     while (this.#load !== undefined) await this.#load;
   }
 
@@ -115,7 +115,7 @@ export class Snapshots {
 
   /** Writes the file. Orders to the shards are sent within this call, and decide the moment. */
   write(place: FilePlace, options: SnapshotOptions = {}): RunningSnapshot {
-    return this.#begin(options, { ...place, isSensitive: this.#settingsFor(options) !== '' });
+    return this.#begin(options, place);
   }
 
   /** Makes one of the snapshot threads do something with files (workers/snapshot.ts). */

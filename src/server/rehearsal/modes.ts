@@ -41,14 +41,15 @@ export class Snapshot implements Mode {
     const create = (): EffectLog[] => pool.links.map(() => EffectLog.create(snapshotLogBytes, logControl, reader));
     const [logs, overflowLogs] = [create(), create()];
     this.#logs = [...logs, ...overflowLogs];
+    // The fields are in the order of persistence/snapshots.ts. Another hidden class would deoptimize the request path.
     const tap: SnapshotHandle = {
       id: `snapshot-${++this.#count}`,
       notes: { kind: 'none', nowMs: clock.now(), decayMinutes: 1 },
       databaseNotes: [],
       slots: new Uint8Array(SLOT_COUNT).fill(1),
       databases: new Uint8Array(databaseCount).fill(1),
-      compresses: true,
       dialect: 'redis',
+      compresses: true,
       isCommands: false,
       views: new SharedArrayBuffer(logs.length * databaseCount * 4),
       logs: logs.map((log) => log.handle),

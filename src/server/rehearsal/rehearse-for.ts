@@ -1,4 +1,5 @@
 /** The way into a rehearsal, whose code is loaded only if there is one. */
+import { flushCompileCache } from 'node:module';
 import { performance } from 'node:perf_hooks';
 import type { Logger } from '../../base/logger.ts';
 import type { RehearsalLength } from './rehearsal-length.ts';
@@ -12,6 +13,7 @@ export async function rehearseFor(length: RehearsalLength | undefined, model: Mo
   try {
     const { rehearse } = await import('./rehearse.ts');
     const { exchangeCount, problems } = await rehearse(model, length.passesMax, isOver);
+    flushCompileCache();
     logger.debug('Warmed up', { exchangeCount, problems, ms: Math.round(performance.now() - fromMs) });
   } catch (error) {
     logger.warning('The warm-up has failed, so the first requests will be slower', { error });

@@ -6,7 +6,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { assert } from '../../base/assert.ts';
 import { feedPieceBytes, feedWaitingBytesMax } from '../../base/capacities.ts';
-import { availableMemoryBytes, hostLimits } from '../../base/host-limits.ts';
+import { processLimitBytes, processRoomBytes } from '../../base/host-limits.ts';
+import { Pressure } from '../../channel/process-memory.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import type { Client } from '../../commands/call/client.ts';
 import { options } from '../../config/options.ts';
@@ -14,7 +15,7 @@ import type { ReplicaFigures } from '../../observe/replication-figures.ts';
 import { encodeRequest } from '../../protocol/encode-request.ts';
 import { Backlog } from '../../replication/backlog.ts';
 import type { History } from '../../replication/history.ts';
-import { canKeep } from '../../replication/sync-memory.ts';
+import { canKeep, owedBytesMax } from '../../replication/sync-memory.ts';
 import { Replica, type SendingHost } from './replica.ts';
 import type { StreamReader } from './stream-source.ts';
 
@@ -248,11 +249,19 @@ export class Feed {
     const { hardBytes, softBytes, softSeconds } = values['client-output-buffer-limit'].replica;
     if (softBytes === 0 || owedBytes < softBytes) replica.overSinceMs = 0;
     else if (replica.overSinceMs === 0) replica.overSinceMs = nowMs;
-    const isTooSlow = (hardBytes > 0 && owedBytes >= hardBytes) || (replica.overSinceMs > 0 && nowMs - replica.overSinceMs > softSeconds * 1000);
+    const isTooSlow = this.#crowdsProcess(replica, owedBytes) ||
+      (hardBytes > 0 && owedBytes >= hardBytes) || (replica.overSinceMs > 0 && nowMs - replica.overSinceMs > softSeconds * 1000);
     if (replica.acknowledged > 0 && this.history.offset - replica.acknowledged < softBytes) replica.hasCaughtUp = true;
     if (!isTooSlow || this.isAwaited(replica) || this.#mayOwe(replica, owedBytes)) return;
     logger.warning(`Client ${replica.name} closed for overcoming of output buffer limits: it is a replica that lacks ${owedBytes} bytes`);
     door.closeNow(session);
+  }
+
+  /** Whether keys would be evicted or writes refused for a replica's lag, beyond its share of the process. */
+  #crowdsProcess({ hasCaughtUp }: Replica, owedBytes: number): boolean {
+    const { config, pool } = this.#host;
+    const bytesMax = owedBytesMax(processLimitBytes(config.values['maxmemory-process']), hasCaughtUp);
+    return owedBytes >= bytesMax && pool.control.memory.process.pressure !== Pressure.none;
   }
 
   /**
@@ -265,6 +274,7 @@ export class Feed {
     const usual = options['client-output-buffer-limit'].fallback.replica;
     const isDefault = (['hardBytes', 'softBytes', 'softSeconds'] as const).every((key) => limits[key] === usual[key]);
     if (!isDefault || !usesPsync || hasCaughtUp) return false;
-    return canKeep(owedBytes, availableMemoryBytes(), hostLimits().memoryBytes);
+    const givenBytes = this.#host.config.values['maxmemory-process'];
+    return canKeep(owedBytes, processRoomBytes(givenBytes), processLimitBytes(givenBytes));
   }
 }

@@ -9,6 +9,7 @@
 import { resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileSystem } from '../../base/lazy-modules.ts';
+import { Pressure } from '../../channel/process-memory.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import { syncTogether } from '../../commands/call/sync-together.ts';
 import { Acknowledgement } from '../../replication/acknowledgement.ts';
@@ -16,6 +17,7 @@ import type { History } from '../../replication/history.ts';
 import { Payload } from '../../protocol/payload.ts';
 import { streamDatabaseOf } from '../../replication/stream-database.ts';
 import { TooLongError } from '../../replication/received-stream.ts';
+import { UnappliedError } from '../../replication/replay-errors.ts';
 import type { Host } from '../host.ts';
 import { type Loss, lossTo } from '../../replication/loss.ts';
 import type { Feed } from './feed.ts';
@@ -59,6 +61,8 @@ export interface FollowerParts {
 
 /** The pause before the next attempt doubles within these bounds. The backlog has to cover the first. */
 const [retryMsMin, retryMsMax] = [25, 1000];
+/** After a command that cannot be applied the pause doubles up to this, since each costs the primary a snapshot. */
+const unappliedMsMax = 60_000;
 const diskLookMs = 50;
 const errorsShownMax = 20;
 /** Refusals that are expected, and pass: the primary is starting, or has lost its own primary. */
@@ -89,6 +93,9 @@ export class Follower {
   #connection: PrimaryConnection | undefined;
   #isStopped = false;
   #lastFailure = '';
+  /** The number of links that a command has ended which cannot be applied, and whether the last is one of them. */
+  #unappliedCount = 0;
+  #wasUnapplied = false;
   #file: ReceivedFile | undefined;
   /** When this replica was last taking over a data set, during which the primary is silent. */
   #occupiedMs = 0;
@@ -177,6 +184,7 @@ export class Follower {
   /** A hurry gains nothing where the next attempt reads the archive, or costs the primary another snapshot. */
   #pauseMs(): number {
     const { primary, history, sync } = this.#parts;
+    if (this.#wasUnapplied) return Math.min(unappliedMsMax, retryMsMax * 2 ** (this.#unappliedCount - 1));
     const repeatsSync = this.#isSyncUnfinished || (this.upSinceMs > 0 && !history.isExact);
     if (primary.source !== undefined || (repeatsSync && sync === undefined)) return retryMsMax;
     return Math.min(retryMsMax, retryMsMin * 2 ** this.attempts.current);
@@ -186,6 +194,8 @@ export class Follower {
     const { host: { logger, clock }, primary, history, feed } = this.#parts;
     const { message } = error;
     this.#room.noteFailure(error);
+    this.#wasUnapplied = error instanceof UnappliedError;
+    if (this.#wasUnapplied) this.#unappliedCount++;
     if (error instanceof TooLongError) {
       history.isExact = false;
       feed.end();
@@ -379,20 +389,21 @@ export class Follower {
         if (sync !== undefined && this.#acknowledgedOffset !== history.offset) this.#acknowledge(connection);
         this.#useRest();
       },
-      onError: (error) => this.#noteError(error),
+      onError: (error, goesOn) => this.#noteError(error, goesOn),
     });
     await this.#executor.run();
   }
 
   #isHeldUp(connection: PrimaryConnection | undefined): boolean {
-    const { host: { logControl, door }, sync } = this.#parts;
+    const { host: { logControl, door, pool }, sync } = this.#parts;
+    const lacksMemory = connection !== undefined && pool.control.memory.process.pressure >= Pressure.waiting;
     const loadsOtherData = connection !== undefined && door.loading && this.primary.source?.isAtStart !== true;
-    return logControl.refusal !== 0 || loadsOtherData || sync?.reach.isForgetting === true;
+    return logControl.refusal !== 0 || loadsOtherData || lacksMemory || sync?.reach.isForgetting === true;
   }
 
   /**
    * Resolves once the append-only files can be written, without which nothing can be executed. While there is a `connection`, whose end rejects,
-   * it also waits until nobody loads other data.
+   * it also waits until nobody loads other data, and the process has memory (server/process-limit.ts).
    */
   async #awaitDisk(connection?: PrimaryConnection): Promise<void> {
     while (this.#isHeldUp(connection)) {
@@ -444,11 +455,11 @@ export class Follower {
     connection.sendBytes(acknowledgement.bytes, acknowledgement.write());
   }
 
-  #noteError({ message }: Error): void {
+  #noteError({ message }: Error, goesOn: boolean): void {
     this.errorCount++;
     this.#parts.host.stats.add(Counter.failedReplays, 1);
-    if (this.errorCount > errorsShownMax) return;
-    this.#parts.host.logger.warning('A command of the primary is answered with an error here, so that the data may differ from now on', { error: message });
+    if (!goesOn || this.errorCount > errorsShownMax) return;
+    this.#parts.host.logger.warning('A command of the primary is answered with an error here, so that the data may differ from now on', { reply: message });
   }
 
   #change(state: FollowerState): void {

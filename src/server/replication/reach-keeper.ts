@@ -147,7 +147,7 @@ export class ReachKeeper {
     this.follow({ start, base: former === undefined ? own : former.base, floor: own && this.floor });
   }
 
-  /** Notes that the data is that of a primary, up to the present offset. Earlier releases tell no lineage. */
+  /** Notes that the data is that of a primary, up to the present offset. */
   follow(lineage: Lineage | undefined): void {
     this.#host.persistence.damaged?.noteRepaired();
     if (lineage === undefined) return this.reach === undefined ? undefined : void this.forget();

@@ -12,7 +12,9 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { assert } from '../../base/assert.ts';
-import { availableMemoryBytes } from '../../base/host-limits.ts';
+import { processRoomBytes } from '../../base/host-limits.ts';
+import { Pressure } from '../../channel/process-memory.ts';
+import { noMemory } from '../../persistence/file-error.ts';
 import { usedMemoryOf } from '../../replication/stream-database.ts';
 import { fitsBeside } from '../../replication/sync-memory.ts';
 import type { Host } from '../host.ts';
@@ -70,15 +72,17 @@ export class Replacement {
     try {
       return await this.#loadBeside(file, hooks, mode === 'auto' ? this.#watchRoom(file) : undefined);
     } catch (error) {
-      if (!(error instanceof NoRoomError)) throw error;
+      if (!(error instanceof NoRoomError && mode === 'auto' && this.#hasKeys())) throw error;
       logger.notice('MASTER <-> REPLICA sync: Two copies of the data do not fit into memory');
       return await this.#loadInPlace(file, hooks);
     }
   }
 
   #loadBeside(file: ReceivedFile, hooks: ReplacementHooks, expectRoom?: () => void): Promise<Facts | undefined> {
+    const expectMemory = this.#watchProcess();
     const expectGoingOn = (): void => {
       hooks.expectGoingOn();
+      expectMemory();
       expectRoom?.();
     };
     return takeOver(this.#host, comingFile(file, expectGoingOn), () => {
@@ -88,12 +92,21 @@ export class Replacement {
     });
   }
 
+  /** Returns a function that throws NoRoomError from the moment at which the process has reached its limit. */
+  #watchProcess(): () => void {
+    let isExhausted = false;
+    return () => {
+      isExhausted ||= this.#host.pool.control.memory.process.pressure === Pressure.exhausted;
+      if (isExhausted) throw new NoRoomError(noMemory);
+    };
+  }
+
   /**
    * Returns a function that throws NoRoomError once the rest of the new data does not fit. It goes on looking, since
    * the primary's figure is only an estimate, and the available memory may shrink.
    */
   #watchRoom(file: ReceivedFile): () => void {
-    const { clock, pool } = this.#host;
+    const { clock, config, pool } = this.#host;
     const oldBytes = pool.usedBytes;
     const { arena: fullest } = pool.keyspaces.toSorted((one, other) => other.arena.usedBytes - one.arena.usedBytes)[0]!;
     const shardsBytesMax = (fullest.maxBytes / fullest.usedBytes) * oldBytes;
@@ -106,10 +119,13 @@ export class Replacement {
           oldBytes,
           newBytes: usedMemoryOf(file.head) ?? oldBytes,
           loadedBytes: pool.usedBytes - oldBytes,
-          availableBytes: Math.min(availableMemoryBytes(), shardsBytesMax - pool.usedBytes),
+          availableBytes: Math.min(
+            processRoomBytes(config.values['maxmemory-process']),
+            shardsBytesMax - pool.usedBytes,
+          ),
         });
       }
-      if (!fits) throw new NoRoomError();
+      if (!fits) throw new NoRoomError(noMemory);
     };
   }
 
@@ -143,7 +159,7 @@ export class Replacement {
       await loadInPlace(host, async () => void (allowSnapshots = persistence.snapshots.postpone()));
       await this.#awaitFreeing();
       logger.notice('MASTER <-> REPLICA sync: Loading DB in memory');
-      return await takeOver(host, comingFile(file), hooks.beforeOtherData);
+      return await takeOver(host, comingFile(file, this.#watchProcess()), hooks.beforeOtherData);
     } catch (error) {
       await this.#loadOwnFiles(hooks);
       // A dump may be of any age.
@@ -193,6 +209,6 @@ export class Replacement {
   }
 }
 
-function comingFile({ path, arrival, whole }: ReceivedFile, expectGoingOn = (): void => {}): ComingFile {
+function comingFile({ path, arrival, whole }: ReceivedFile, expectGoingOn: () => void): ComingFile {
   return { path, arrival, whole, expectGoingOn };
 }

@@ -5,7 +5,7 @@ import { AnswerTime } from '../../replication/answer-time.ts';
 import type { Host } from '../host.ts';
 
 /** What is needed of the node to send to its replicas. */
-export interface SendingHost extends Pick<Host, 'config' | 'clock' | 'door' | 'logger' | 'stats'> {}
+export interface SendingHost extends Pick<Host, 'config' | 'clock' | 'door' | 'logger' | 'pool' | 'stats'> {}
 
 export class Replica {
   readonly session: Session;

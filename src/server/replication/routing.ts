@@ -6,6 +6,7 @@
  */
 import { hashedHereMax } from '../../base/capacities.ts';
 import { noteGarbage } from '../../base/large-garbage.ts';
+import { shrinkRing } from '../../base/system-memory.ts';
 import { type BigRequest, RequestFlag, RoutedRun, Trait } from '../../channel/records.ts';
 import { flagsOf } from '../../commands/table/table.ts';
 import type { Session } from '../../door/clients/session.ts';
@@ -111,6 +112,8 @@ export class Routing {
     this.words.set(old.subarray(indexWord.entries, this.end), indexWord.entries);
     this.words.set(old.subarray(old.length - tail), length - tail);
     this.#posted = undefined;
+    // Workers keep it until they are sent the next, and the last of them may still count down in its first page.
+    shrinkRing(old);
     noteGarbage(old.byteLength);
   }
 }

@@ -12,6 +12,7 @@ import type { Host } from '../host.ts';
 import { insist } from '../insist.ts';
 import { allLeftOut, tellLeftOut, watchValues } from '../persistence/odd-values.ts';
 import { ParallelLoad } from '../persistence/parallel-load.ts';
+import { withPlainDump } from '../persistence/plain-dump.ts';
 import { replaceFunctions } from '../persistence/replace-functions.ts';
 
 /** What is needed of the node to take over a data set in place of its own. */
@@ -74,7 +75,8 @@ async function endStaging(host: TakeOverHost, isWanted: boolean): Promise<void> 
 export async function takeOverFile(host: TakeOverHost, path: string): Promise<void> {
   const arrival = new Arrival();
   arrival.end();
-  await takeOver(host, { path, arrival, whole: Promise.resolve(), expectGoingOn: () => undefined }, () => undefined);
+  const file = { arrival, whole: Promise.resolve(), expectGoingOn: () => undefined };
+  await withPlainDump(path, (plainPath) => takeOver(host, { ...file, path: plainPath }, () => undefined));
 }
 
 /**

@@ -9,6 +9,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { receivedAtOnceBytesMax, streamCopiedBytesMax } from '../../base/capacities.ts';
 import type { History } from '../../replication/history.ts';
 import { type Piece, ReceivedStream } from '../../replication/received-stream.ts';
+import { hasFailedThereToo, isCausedByData, UnappliedError } from '../../replication/replay-errors.ts';
 import { ReplayClient } from '../cluster/slot-migration/replay-client.ts';
 import { applyPiece, inSlices } from './apply-piece.ts';
 import type { Feed } from './feed.ts';
@@ -36,7 +37,8 @@ export interface ExecutorHooks {
   readonly syncFiles: () => void;
   /** Called when exactly the part of the stream that is counted has been executed. */
   readonly onRest: () => void;
-  readonly onError: (error: Error) => void;
+  /** Called for a command that has failed only here. Unless the link `goesOn`, it ends with an UnappliedError. */
+  readonly onError: (error: Error, goesOn: boolean) => void;
 }
 
 type Step = Promise<void> | undefined;
@@ -59,8 +61,8 @@ export class StreamExecutor {
   #plannedBytes = 0;
   #pending: Step;
   #isToDisconnect = false;
-  /** Whether a synchronous replica has had no memory for a write. It must not stay in sync without that. */
-  #lacksWrite = false;
+  /** The error of a command without which the data would differ from the primary's. */
+  #failure: string | undefined;
 
   constructor(parts: ExecutorParts, connection: PrimaryConnection, hooks: ExecutorHooks) {
     const { host, history, sync } = parts;
@@ -194,13 +196,25 @@ export class StreamExecutor {
     } catch (error) {
       applied = Promise.reject(error as Error);
     }
-    const isDone = applied === undefined && !this.#lacksWrite;
+    const isDone = applied === undefined && this.#failure === undefined;
     return isDone ? this.#count(piece.bytes) : this.#countAfter(applied, piece.bytes);
   }
 
   readonly #noteError = (error: Error): void => {
-    if (this.#parts.sync !== undefined && error.message.startsWith('OOM ')) this.#lacksWrite = true;
-    else this.#hooks.onError(error);
+    const {
+      host: {
+        config: { values },
+      },
+      sync,
+    } = this.#parts;
+    const { message } = error;
+    if (hasFailedThereToo(message)) return;
+    const mayDiffer = !values['replica-read-only'] || !values['replica-ignore-maxmemory'];
+    const isAllowed = values['skip-unreadable-keys'] || (mayDiffer && isCausedByData(message));
+    // A synchronous replica must not stay in sync without a write.
+    const goesOn = isAllowed && sync === undefined;
+    this.#hooks.onError(error, goesOn);
+    if (!goesOn) this.#failure ??= message;
   };
 
   /** If a piece fails, the data has no place in the stream any more, and only a full sync helps. */
@@ -208,7 +222,8 @@ export class StreamExecutor {
     const { history, feed, sync } = this.#parts;
     try {
       await applied;
-      if (this.#lacksWrite) throw new Error('there is not enough memory here for its last write');
+      if (this.#failure?.startsWith('OOM ')) throw new Error('there is not enough memory here for its last write');
+      if (this.#failure !== undefined) throw new UnappliedError(this.#failure, bytes);
     } catch (error) {
       history.isExact = false;
       feed.end();

@@ -31,7 +31,7 @@ export class StreamFile implements StreamReader {
   constructor(path: string) {
     this.failed = new Promise((_, reject) => { this.#fail = reject; });
     this.failed.catch(() => undefined);
-    this.#file = fileSystem().open(path, 'w', 0o644);
+    this.#file = fileSystem().open(path, 'w', 0o640);
     this.#written = this.#write();
     this.#written.catch((error: Error) => this.#fail(error));
   }

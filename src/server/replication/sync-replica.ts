@@ -25,7 +25,7 @@ export class SyncReplica {
   executedOffset = 0;
   /** Whether notes are answered. It is cleared at the moment when the node turns away from its primary. */
   isFollowing = false;
-  /** The lineage of the primary that was last asked; undefined if that is of an earlier release. */
+  /** The lineage of the primary that was last asked; undefined if that has none. */
   lineage: Lineage | undefined;
   readonly copy: Copy;
   readonly reach: ReachKeeper;

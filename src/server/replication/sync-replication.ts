@@ -9,7 +9,7 @@
  *   replica.promisedUntilMs    before which it must not stand. After a start it has to wait a timeout, since it has forgotten its promise
  */
 import { assert } from '../../base/assert.ts';
-import { hostLimits } from '../../base/host-limits.ts';
+import { processLimitBytes } from '../../base/host-limits.ts';
 import type { ClientFilter } from '../../commands/call/doors.ts';
 import * as errors from '../../protocol/replication-errors.ts';
 import type { Evidence } from '../../replication/reach.ts';
@@ -111,8 +111,9 @@ export class SyncReplication {
   }
 
   #sizeBacklog(): void {
-    const { config: { values: { maxmemory } }, pool } = this.#host;
-    this.#parts.feed.usualBacklogBytes = restartBacklogBytes(pool.usedBytes, maxmemory, hostLimits().memoryBytes);
+    const { config: { values }, pool } = this.#host;
+    const limitBytes = processLimitBytes(values['maxmemory-process']);
+    this.#parts.feed.usualBacklogBytes = restartBacklogBytes(pool.usedBytes, values.maxmemory, limitBytes);
   }
 
   /** The error for commands about data; '' while they are served. */

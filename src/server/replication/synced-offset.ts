@@ -3,8 +3,8 @@ import type { EffectLog } from '../../effects/effect-log.ts';
 import { encodeRequest } from '../../protocol/encode-request.ts';
 
 /**
- * With this argument of REPLCONF GETACK a primary tells that a client waits in WAITAOF. Redis, Valkey and earlier
- * releases ignore it, and sync within a second.
+ * With this argument of REPLCONF GETACK a primary tells that a client waits in WAITAOF. Redis and Valkey
+ * ignore it, and sync within a second.
  */
 export const syncArgument = 'fsync';
 const syncQuestion = encodeRequest('REPLCONF', 'GETACK', syncArgument);

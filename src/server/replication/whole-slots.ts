@@ -5,7 +5,7 @@
  *
  *   REPLCONF GETACK whole-slots:0-99,101-5460
  *
- * Redis, Valkey and earlier releases answer it as any GETACK, whose argument they ignore.
+ * Redis and Valkey answer it as any GETACK, whose argument they ignore.
  */
 import { SLOT_COUNT } from '../../base/crc16.ts';
 import { rangesInMoves } from '../../cluster/migration/moves.ts';

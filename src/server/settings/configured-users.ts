@@ -11,7 +11,6 @@ import {
   defaultOf,
   defaultPasswords,
   defaultRules,
-  isOpen,
   type Items,
   itemsOfUsers,
   passwordDirectives,
@@ -43,15 +42,10 @@ export function openUsers(host: Surroundings): void {
 }
 
 /** Tells the log and INFO which sources of passwords have no effect. */
-export function reportOverrides({ access, logger }: Surroundings, { overridden, items }: Resolution): void {
+export function reportOverrides({ access, logger }: Surroundings, { overridden }: Resolution): void {
   access.overriddenCount = overridden.length;
-  for (const { name, source, winner } of overridden) {
-    const danger =
-      name !== 'requirepass' || !isOpen(items)
-        ? ''
-        : ': anybody can connect without a password. ' +
-          "Put a line such as 'user default on >PASSWORD ~* &* +@all' or 'user default off' into the file";
-    logger.warning(`${source.replace(/^the/, 'The')} has no effect, since ${winner} overrides it${danger}`);
+  for (const { source, winner } of overridden) {
+    logger.warning(`${source.replace(/^the/, 'The')} has no effect, since ${winner} overrides it`);
   }
 }
 
@@ -98,8 +92,10 @@ function resolveAclFile(host: Surroundings, content: Uint8Array): Uint8Array {
   const written = new Map([...itemsOfUsers(lines), ...directives]);
   const resolution = resolveSettings({ files: { written, secrets, hasAclFile: true } });
   reportOverrides(host, resolution);
-  if (secrets.size === 0) return content;
-  const passwords = itemsOfUsers([access.defaultUser.line]).get(defaultPasswords);
+  if (values.requirepass === '' && secrets.size === 0) return content;
+  const passwords = (secrets.size === 0 ? resolution.items : itemsOfUsers([access.defaultUser.line])).get(
+    defaultPasswords,
+  );
   const defaultLine = `${defaultRules} ${resolution.items.get(defaultRules)} ${passwords}`;
   const others = lines.filter((line) => !line.startsWith(`${defaultRules} `));
   return Buffer.from([...others, defaultLine].join('\n'), 'latin1');

@@ -1,5 +1,5 @@
 /** What a member tells the primary of its files, and what the primary makes of it. server/group/member-files.ts explains the rule. */
-import { defaultPasswords, type Digests, digestsOf, updated } from './items.ts';
+import { type Digests, digestsOf, updated } from './items.ts';
 import { type Resolution, resolveSettings, type State } from './resolve-settings.ts';
 
 /**
@@ -15,9 +15,9 @@ export interface Declaration {
   /** The items that it is about, and all items of the files. */
   readonly names: readonly string[];
   readonly files: Readonly<Record<string, string>>;
-  /** As in resolve-settings.ts. Earlier releases tell neither. */
-  readonly hasAclFile?: boolean;
-  readonly unanimous?: readonly string[];
+  /** As in resolve-settings.ts. */
+  readonly hasAclFile: boolean;
+  readonly unanimous: readonly string[];
 }
 
 export interface Outcome extends Pick<Resolution, 'items' | 'held'> {
@@ -25,15 +25,13 @@ export interface Outcome extends Pick<Resolution, 'items' | 'held'> {
   readonly declared: Digests;
 }
 
-/** `declared` is undefined in a group of an earlier release. The rest of these files then counts as applied. */
+/** `declared` is undefined if the stored settings lack it. The rest of these files then counts as applied. */
 export function outcomeOf(declaration: Declaration, current: State, declared: Digests | undefined): Outcome {
-  const { mode, names, hasAclFile = false, unanimous = [] } = declaration;
+  const { mode, names, hasAclFile, unanimous } = declaration;
   const files = { written: new Map(Object.entries(declaration.files)), secrets: new Map(), hasAclFile };
   const digests = digestsOf(files.written);
   const isNew = (name: string): boolean => declared === undefined || declared.get(name) !== digests.get(name);
   const due = mode === 'record' ? [] : names.filter((name) => mode === 'apply' || isNew(name));
-  // An earlier release also sends an aclfile line that requirepass-file overrides. It must not undo a rotation.
-  if (declaration.hasAclFile === undefined && !due.includes(defaultPasswords)) files.written.delete(defaultPasswords);
   const { items, held } = resolveSettings({ files, current, due, unanimous, isRequested: mode === 'apply' });
   return { items, held, declared: updated(declared ?? digests, digests, names) };
 }
@@ -42,7 +40,7 @@ export function outcomeOf(declaration: Declaration, current: State, declared: Di
 export function parseDeclaration(text: string): Declaration | undefined {
   try {
     const declaration = JSON.parse(text) as Declaration;
-    const { names, unanimous = [], files } = declaration;
+    const { names, unanimous, files } = declaration;
     const texts = [...names.values(), ...unanimous.values(), ...Object.entries(files).flat()];
     return modes.includes(declaration.mode) && texts.every((each) => typeof each === 'string' && !/[\u0100-\uffff]/.test(each)) ? declaration : undefined;
   } catch {

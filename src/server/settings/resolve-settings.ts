@@ -5,9 +5,8 @@
  * Among files, a user's passwords come from the first of these that exists:
  *
  *   1. requirepass-file or user-password-file
- *   2. the user's line, in the aclfile or the configuration
- *   3. an aclfile without a line for `default`, which means `nopass` when the file is loaded whole, as in Redis
- *   4. requirepass and requirepass-second
+ *   2. the user's line, in the aclfile or the configuration, unless it would open a server that has requirepass
+ *   3. requirepass and requirepass-second
  *
  * Files win over the current state (a group's, a backup's, or the result of commands) only in the items that are due.
  * Unless an operator has asked for it, a change of users is held back if it comes from an empty aclfile, brings a
@@ -77,13 +76,8 @@ export interface Resolution {
 export function resolveSettings(sources: Sources): Resolution {
   const { files, current, due = [], isRequested = false } = sources;
   const declared = new Map([...files.written, ...files.secrets]);
-  if (files.secrets.has('requirepass')) declared.delete(defaultPasswords);
-  const isOpenedByAclFile =
-    files.hasAclFile &&
-    !declared.has(defaultRules) &&
-    !files.secrets.has('requirepass') &&
-    (current === undefined || isOpen(current.items));
-  const loaded = withDefaultUser(declared, isOpenedByAclFile);
+  if (files.secrets.has('requirepass') || isOpenDespitePassword(declared)) declared.delete(defaultPasswords);
+  const loaded = withDefaultUser(declared);
   const overridden = overridesIn(files, loaded);
   if (current === undefined) {
     return { declared, overridden, items: loaded, held: new Map(), exposure: undefined, revived: [] };
@@ -104,9 +98,12 @@ export function changedSince(record: Digests, digests: Digests, { hasAclFile, se
   return differingNames(digests, record).filter((name) => name !== defaultPasswords || !isLineOverridden);
 }
 
-function withDefaultUser(declared: Items, isOpenedByAclFile: boolean): Items {
+function isOpenDespitePassword(items: Items): boolean {
+  return !!items.get('requirepass') && items.has(defaultRules) && isOpen(items);
+}
+
+function withDefaultUser(declared: Items): Items {
   const items = new Map(declared);
-  if (isOpenedByAclFile) items.set(defaultPasswords, 'nopass');
   for (const name of [defaultRules, defaultPasswords]) items.set(name, items.get(name) ?? defaultOf(name, declared)!);
   return items;
 }
@@ -118,7 +115,8 @@ function overridesIn({ written, secrets, hasAclFile }: Files, loaded: Items): Ov
   const winnerOf = (name: string): string => {
     if (secrets.has(name) && !isDirective(name)) return 'user-password-file';
     if (secrets.has('requirepass')) return secrets.has(name) ? `${name}-file` : 'requirepass-file';
-    return written.has(defaultRules) ? lineOf(name) : secrets.has(name) ? `${name}-file` : 'the aclfile';
+    if (isOpenDespitePassword(written)) return 'requirepass';
+    return written.has(defaultRules) ? lineOf(name) : `${name}-file`;
   };
   const loses = ([name, value]: readonly [string, string]): boolean => {
     const user = userItemOf(name);
@@ -173,7 +171,7 @@ function withFiles(current: Items, declared: Items, due: readonly string[]): Ite
 }
 
 /** Returns the items without which a user cannot be made: its passwords and its roles. */
-function needsOf(name: string, declared: Items): string[] {
+export function needsOf(name: string, declared: Items): string[] {
   if (!name.startsWith('user ') || !declared.has(name)) return [];
   const roles = / role=([^ ]+)$/.exec(declared.get(name)!)?.[1]!.split(',') ?? [];
   return [passwordsItemOf(name), ...roles.map((role) => `role ${role}`)];

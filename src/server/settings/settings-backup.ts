@@ -109,7 +109,7 @@ export class SettingsBackup {
       const declared = digestsOf(new Map([...files.items].filter(([name]) => !isDirective(name) && !name.endsWith(' default'))));
       return { users: users.filter((line) => !line.startsWith(`${defaultRules} `)), directives: {}, declared: Object.fromEntries(declared), revision: 0 };
     }
-    return this.#whole();
+    return { ...this.#whole(), users: settings.userLines() };
   }
 
   #whole(): SavedSettings {

@@ -1,13 +1,15 @@
 /**
- * Gives each task of workers/snapshot.ts a thread. The oldest is parked afterwards with its compiled code, and the
- * others wait for `idleMs`. One pool of several threads would keep a task whose thread cannot start, and run it after
+ * Gives each task of workers/snapshot.ts a thread. The oldest waits for the next one for some seconds, and the
+ * others for `idleMs`. One pool of several threads would keep a task whose thread cannot start, and run it after
  * its caller has been told that it has failed.
  */
 import type { Piscina } from 'piscina';
 import { PersistenceError } from '../../persistence/persistence-error.ts';
 import type { StartFailures } from './start-failures.ts';
 import { startThread } from './start-thread.ts';
-import { restMs } from './thread-rule.ts';
+
+/** The steps of a rewrite or a full sync follow each other within this time. */
+const restMs = 3000;
 
 export class SnapshotThreads {
   readonly #failures: StartFailures;

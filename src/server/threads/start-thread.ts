@@ -1,5 +1,6 @@
 /** A door or a worker is a Piscina pool of one thread, whose loop is that pool's one long task. The thread loads its program as soon as it is there. */
 import { Piscina } from 'piscina';
+import { countHeapsOf } from '../../base/helper-heaps.ts';
 import { threadEntry } from '../../base/thread-entry.ts';
 import { threadLimits } from '../../base/thread-limits.ts';
 import { ensureDirectory } from './working-directory.ts';
@@ -15,6 +16,7 @@ export function startThread(kind: 'shard' | 'door' | 'search' | 'snapshot' | 'lo
     // Its histograms take 720 KB.
     recordTiming: false,
   });
+  if (kind !== 'shard' && kind !== 'door') countHeapsOf(thread);
   // A pool replaces a thread that has failed, and the next one may fail without a task.
   return thread.on('error', () => undefined);
 }

@@ -1,9 +1,11 @@
 /** Measures the load of doors and workers, and carries out what thread-rule.ts decides. */
-import { setTimeout as delay } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as delay } from 'node:timers/promises';
 import { movedClientsMax } from '../../base/capacities.ts';
 import { FreeCores } from '../../base/free-cores.ts';
+import { trimAllocator } from '../../base/large-garbage.ts';
 import { fileSystem } from '../../base/lazy-modules.ts';
 import { OneAtATime } from '../../base/one-at-a-time.ts';
+import { ProgramPages } from '../../base/program-pages.ts';
 import { Figure } from '../../channel/door-figures.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import type { Wire } from '../../socket/wire/wire.ts';
@@ -14,14 +16,18 @@ import type { Host } from '../host.ts';
 import { rehearsalLength } from '../rehearsal/rehearsal-length.ts';
 import { rehearseFor } from '../rehearsal/rehearse-for.ts';
 import { type Load, type Move, restMs, samplePeriodMs, ThreadRule } from './thread-rule.ts';
+import { keepsAllWorkers } from './first-workers.ts';
 import type { Workers } from './workers.ts';
 
-type Surroundings = Pick<Host, 'clock' | 'config' | 'door' | 'logger' | 'onFault' | 'pool' | 'stuckShards'>;
+type Surroundings = Pick<Host, 'clock' | 'config' | 'door' | 'logger' | 'noteDefect' | 'onFault' | 'pool' | 'stuckShards'>;
 
 /** Only clients that have sent or taken something within this time take load along. */
 const recentMs = 1500;
 const samplesPerSecond = 1000 / samplePeriodMs;
 const idleShareMax = 0.05;
+/** So long after a burst its garbage is collected, and the pages of Node's file that it has mapped are released. */
+const restSeconds = 20;
+const longStuckMs = 1000;
 /** Clients get so many milliseconds to have their replies. Those that listen get as many again, in which no door takes up commands. */
 const movingMs = 10;
 
@@ -33,6 +39,11 @@ export class ThreadKeeper {
   readonly #freeCores = new FreeCores();
   readonly #filesMax = openFilesMax();
   readonly #changes = new OneAtATime();
+  /** Servers of tests, which the launcher has not started, do without. */
+  readonly #programPages = globalThis.gc === undefined ? undefined : new ProgramPages();
+  #idleSeconds = 0;
+  readonly #givings = new OneAtATime();
+  #nextGiving: Promise<void> | undefined;
   /** The uptime and the busy time of each worker and shard, at the last sample and a second ago. */
   #sample: Times;
   #second: Times;
@@ -65,17 +76,17 @@ export class ThreadKeeper {
     const follow = async (): Promise<void> => {
       const { 'io-threads-always-active': wantsAll } = config.values;
       await Promise.all([
-        wantsAll ? this.#workers.settle() : this.#workers.grow(0),
+        keepsAllWorkers(config.values) ? this.#workers.settle() : this.#workers.grow(0),
         this.#changes.use(() => this.#doors.use(wantsAll ? Infinity : Math.max(1, this.#doors.active.length))),
       ]);
     };
     // Node starts its pool for file calls with the first of them, and aborts if it cannot. Later the load may have used up the threads.
     await Promise.all([follow(), fileSystem().stat('.').catch(() => undefined)]);
     config.onChange(['io-threads-always-active'], follow);
-    if (this.#doors.count > 1) return;
     const { values, commandNames } = config;
     const model = { values, commandNames, control: pool.control, wire };
-    await rehearseFor(rehearsalLength(values, true), model, logger);
+    if (this.#doors.count === 1) await rehearseFor(rehearsalLength(values, true), model, logger);
+    this.#programPages?.release();
   }
 
   /** Resolves when no thread starts or ends any more, and no client moves. */
@@ -101,6 +112,21 @@ export class ThreadKeeper {
     return this.movedCount - before;
   }
 
+  /**
+   * Has all threads return the memory to the system that they do not use: pools, garbage and free pages. Each stands
+   * still for some tens of milliseconds. Calls that come meanwhile share the next round. Never rejects.
+   */
+  giveBack(): Promise<void> {
+    return this.#nextGiving ??= this.#givings.use(async () => {
+      // The caller may be in the middle of a command.
+      await nextTurn();
+      this.#nextGiving = undefined;
+      await Promise.all([this.#workers.giveBack(), this.#doors.ask('giveBack')]);
+      trimAllocator();
+      this.#programPages?.release();
+    }).catch((error: unknown) => this.#host.noteDefect('the return of memory', error));
+  }
+
   /** Whether the workers had next to nothing to do in the last sample, and no thread comes or goes. */
   get areIdle(): boolean {
     return this.#areIdle && !this.#isChanging;
@@ -117,6 +143,9 @@ export class ThreadKeeper {
     if (isSecond) this.#sampleCount = 0;
     this.#rule.skip(periodCount - 1);
     if (isSecond) this.#publish();
+    if (isSecond) this.#programPages?.everySecond();
+    if (!this.#areIdle) this.#idleSeconds = 0;
+    else if (isSecond && ++this.#idleSeconds === restSeconds) this.#programPages?.release();
     if (startFailures.isPausing) return;
     // A node that has begun without a worker tries again to get its first.
     if (load.workers.length === 0 && startFailures.count > 0) this.#workers.grow(1).catch(onFault);
@@ -125,7 +154,10 @@ export class ThreadKeeper {
     let { doors, workers, moves } = decision;
     locks.owners.indexerCount = decision.indexers;
     if (!hasFilesForThreads(values, this.#filesMax, door.sessions.count, door.leadsGroup)) [doors, workers, moves] = [load.doors.length, load.workers.length, []];
-    if (workers !== load.workers.length) (workers > load.workers.length ? this.#workers.grow(workers) : this.#workers.shrink(workers)).catch(onFault);
+    if (workers > load.workers.length) this.#workers.grow(workers).catch(onFault);
+    // One that is told to leave while it keeps a shard would hold its number, and so keep others from starting.
+    const staying = Math.max(workers, locks.owners.highestOwner + 1);
+    if (staying < load.workers.length) this.#workers.shrink(staying).catch(onFault);
     const hasWork = doors !== load.doors.length || moves.length > 0 || (isSecond && this.#leaving().length > 0);
     if (!hasWork || this.#isChanging || values['io-threads-always-active']) return;
     this.#isChanging = true;
@@ -147,6 +179,9 @@ export class ThreadKeeper {
       doors, workers, usedBytes: pool.usedBytes,
       allShardsHeld: sharesOf(before, now, 'allShardsHeld')[0]!,
       stuckCount: workers.filter((_, worker) => locks.isStuck(worker, before.atMs)).length,
+      longStuckCount: workers.filter((_, worker) => locks.isStuck(worker, now.atMs - longStuckMs)).length,
+      usedCores: (now.cpuMs - before.cpuMs) / Math.max(1, now.atMs - before.atMs),
+      waitingCount: locks.owners.waitingCount,
       indexes: definitions.isEmpty ? undefined : {
         usedBytes: pool.keyspaces.reduce((sum, { arena }) => sum + arena.usedByPurpose().index, 0), workerCount: locks.owners.indexerCount,
       },
@@ -164,8 +199,9 @@ export class ThreadKeeper {
   #times(): Times {
     const { clock, pool: { stats, control: { locks: { owners } } } } = this.#host;
     const atMs = clock.uptimeMs();
+    const { user, system } = process.cpuUsage();
     return {
-      atMs,
+      atMs, cpuMs: (user + system) / 1000,
       workers: stats.map((_, worker) => owners.workerMs(worker, atMs)), shards: stats.map((_, shard) => owners.shardMs(shard, atMs)),
       allShardsHeld: [stats[0]!.get(Counter.allHeldUs) / 1000],
     };
@@ -208,11 +244,12 @@ export class ThreadKeeper {
 
 interface Times {
   readonly atMs: number;
+  readonly cpuMs: number;
   readonly workers: readonly number[];
   readonly shards: readonly number[];
   readonly allShardsHeld: readonly [number];
 }
 
-function sharesOf(before: Times, now: Times, kind: Exclude<keyof Times, 'atMs'>): number[] {
+function sharesOf(before: Times, now: Times, kind: Exclude<keyof Times, 'atMs' | 'cpuMs'>): number[] {
   return now[kind].map((ms, i) => Math.max(0, Math.min(1, (ms - before[kind][i]!) / Math.max(1, now.atMs - before.atMs))));
 }

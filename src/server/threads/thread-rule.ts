@@ -4,13 +4,15 @@
  * The signal is the share of the time for which a thread has not slept. More threads start when those that run are
  * three quarters awake and the host has a free core, and more doors only if one hardly sleeps. Doors give their clients
  * up when fewer would have been under two thirds awake for 15 seconds. Otherwise nothing changes, so nothing flaps.
- * A thread that has been needed keeps its compiled code: it ends only after a long rest.
+ *
+ * Each thread takes some 30 MB, so a further worker needs work that it can do: commands that wait for one, or the
+ * background work of much data or many doors. Workers end once fewer would have been enough for 15 seconds.
  */
 import { calmSamples } from '../../base/capacities.ts';
 
 export const samplePeriodMs = 100;
-/** A thread ends when it has not been needed for this time, so an hourly job finds the last one's code. */
-export const restMs = 90 * 60 * 1000;
+/** A door ends when it has been parked for this time. */
+export const restMs = 10_000;
 /** The weight of the newest sample. A thread that turns fully busy counts as busy after half a second. */
 const newestWeight = 0.25;
 const busyShare = 0.75;
@@ -26,7 +28,11 @@ const doorShares = { calm: 2 / 3, saturated: 0.92 };
 const workerShares = { calm: calmShare, saturated: busyShare };
 /** Doors that hold all shards for this share of their work take turns, which costs more than the rest can gain. */
 const serialShareMax = 0.7;
-/** The data for which there is a worker, so that snapshots and expiry keep up. A worker takes a tenth of that. */
+/** Commands wait for workers if some did in this share of the last samples. */
+const waitingShareMin = 0.25;
+/** A worker that has had less than this share of a core may only have been held up by the host. */
+const stuckCpuShareMin = 0.5;
+/** The data for which snapshots and other background work may have a worker. A worker takes a tenth of that. */
 const bytesPerWorker = 256 * 2 ** 20;
 /** The same for files while they are loaded. To start a worker takes about as long as to load half of that. */
 const loadedBytesPerWorker = 64 * 2 ** 20;
@@ -41,6 +47,12 @@ export interface Load {
   readonly allShardsHeld?: number;
   /** The number of workers that have been at one command for the whole period. */
   readonly stuckCount: number;
+  /** The same for a whole second. */
+  readonly longStuckCount: number;
+  /** The CPU time of the process in the period, in cores. */
+  readonly usedCores: number;
+  /** The number of shards that have called for a worker, and wait for one. */
+  readonly waitingCount: number;
   readonly usedBytes: number;
   /** The size of the indexes, and how many of the first workers see to them. Absent without indexes. */
   readonly indexes?: { readonly usedBytes: number; readonly workerCount: number } | undefined;
@@ -66,9 +78,15 @@ export function workersToLoad(bytes: number, cores: number): number {
   return Math.min(cores, Math.ceil(bytes / loadedBytesPerWorker));
 }
 
-/** Returns the number of workers at rest. The second is in reserve for the time of a slow command. */
-export function workersAtRest(shardCount: number): number {
-  return Math.min(2, shardCount);
+/** Background work gains nothing from more workers than cores. */
+export function workersForData(bytes: number, cores: number): number {
+  return Math.min(cores, Math.ceil(bytes / bytesPerWorker));
+}
+
+/** Returns how many workers it takes to have one beside those at slow commands, or one for each shard that waits. */
+function workersBesideStuck({ workers, stuckCount, longStuckCount, usedCores, waitingCount }: Load): number {
+  const count = Math.max(longStuckCount, Math.min(stuckCount, Math.floor(usedCores / stuckCpuShareMin)));
+  return count + (count < workers.length ? 1 : Math.max(1, Math.min(count, waitingCount)));
 }
 
 export class ThreadRule {
@@ -78,13 +96,14 @@ export class ThreadRule {
   readonly #cores: number;
   /** The moving average of the time with all shards held, less the most that lets a further door gain. */
   #serialExcess = 0;
+  /** The moving average of whether shards wait for a worker. */
+  #waitingShare = 0;
 
   constructor(doorsMax: number, shardCount: number, cores: number) {
     this.#cores = cores;
-    this.#doors = new Demand(doorsMax, calmSamples, doorShares);
-    // An idle worker sleeps, so it is parked as it is.
-    this.#workers = new Demand(shardCount, restMs / samplePeriodMs, workerShares);
-    this.#indexers = new Demand(shardCount, calmSamples, workerShares);
+    this.#doors = new Demand(doorsMax, doorShares);
+    this.#workers = new Demand(shardCount, workerShares);
+    this.#indexers = new Demand(shardCount, workerShares);
   }
 
   /** Lets the time of samples pass that an idle node has not taken. */
@@ -93,18 +112,18 @@ export class ThreadRule {
   }
 
   decide(load: Load): Decision {
-    const { doors, workers, allShardsHeld = 0, stuckCount, usedBytes, indexes, freeCores } = load;
+    const { doors, workers, allShardsHeld = 0, waitingCount, usedBytes, indexes, freeCores } = load;
     const indexers = indexes === undefined ? 1
       : this.#indexers.next(workers.slice(0, indexes.workerCount), Math.ceil(indexes.usedBytes / bytesPerIndexer) || 1, freeCores);
-    // Background work gains nothing from more workers than cores.
-    const forData = Math.min(this.#cores, Math.ceil(usedBytes / bytesPerWorker));
-    // Slow commands and background work grow with the load of the doors, so there are as many workers.
-    const workersMin = Math.max(workersAtRest(Infinity), 2 * stuckCount + 1, doors.length, indexers, forData);
+    this.#waitingShare += (Number(waitingCount > 0) - this.#waitingShare) * newestWeight;
+    const forBackground = Math.max(doors.length, workersForData(usedBytes, this.#cores));
+    const useful = this.#waitingShare >= waitingShareMin ? Infinity : forBackground;
+    const workerCount = this.#workers.next(workers, Math.max(workersBesideStuck(load), indexers), freeCores, useful);
     const excess = allShardsHeld - serialShareMax * doors.reduce((sum, share) => sum + share, 0);
     this.#serialExcess += (excess - this.#serialExcess) * newestWeight;
-    const wanted = this.#doors.next(doors, 1, freeCores, this.#serialExcess > 0);
+    const wanted = this.#doors.next(doors, 1, freeCores, this.#serialExcess > 0 ? 1 : Infinity);
     const moves = this.#balance();
-    return { doors: wanted, moves, workers: this.#workers.next(workers, workersMin, freeCores), indexers };
+    return { doors: wanted, moves, workers: workerCount, indexers };
   }
 
   /** Pairs the busiest doors with the least busy. */
@@ -125,8 +144,6 @@ class Demand {
   /** The moving average of each thread's load. */
   shares: number[] = [];
   readonly #most: number;
-  /** For how many samples threads stay that were needed. */
-  readonly #keptSamples: number;
   readonly #limits: typeof doorShares;
   /** For each number of threads, the last sample that has called for exactly so many. */
   readonly #neededAt: Float64Array;
@@ -136,9 +153,8 @@ class Demand {
   /** The last sample in which there were more threads than before. */
   #grownAt = 0;
 
-  constructor(most: number, keptSamples: number, limits: typeof doorShares) {
+  constructor(most: number, limits: typeof doorShares) {
     this.#most = most;
-    this.#keptSamples = keptSamples;
     this.#limits = limits;
     this.#neededAt = new Float64Array(most + 1).fill(-Infinity);
   }
@@ -147,23 +163,24 @@ class Demand {
     this.#sample += sampleCount;
   }
 
-  /** A load that `isSerial` calls for no more than the least. */
-  next(samples: readonly number[], least: number, freeCores: () => number, isSerial = false): number {
+  /** However busy the threads are, that calls for no more than the number that is `useful`. */
+  next(samples: readonly number[], least: number, freeCores: () => number, useful = Infinity): number {
     const count = samples.length;
     const now = ++this.#sample;
     if (count > this.shares.length) [this.#grownAt, this.#free.length] = [now, 0];
     this.shares = samples.map((sample, i) => (this.shares[i] ?? 0) * (1 - newestWeight) + sample * newestWeight);
-    const sum = isSerial ? 0 : this.shares.reduce((total, share) => total + share, 0);
-    this.#neededAt[Math.min(this.#most, Math.max(least, Math.ceil(sum / this.#limits.calm)))] = now;
-    const isBusy = count < this.#most && sum >= count * busyShare && Math.max(...this.shares) >= this.#limits.saturated;
+    const sum = this.shares.reduce((total, share) => total + share, 0);
+    this.#neededAt[Math.min(this.#most, Math.max(least, Math.min(useful, Math.ceil(sum / this.#limits.calm))))] = now;
+    const most = Math.min(this.#most, useful);
+    const isBusy = count < most && sum >= count * busyShare && Math.max(...this.shares) >= this.#limits.saturated;
     if (!isBusy) this.#free.length = 0;
-    const wanted = isBusy ? count + Math.min(count, this.#lastingFree(freeCores())) : this.#shrunk(count);
+    const wanted = isBusy ? Math.min(most, 2 * count, count + this.#lastingFree(freeCores())) : this.#shrunk(count);
     return Math.min(this.#most, Math.max(least, wanted));
   }
 
   #shrunk(count: number): number {
     if (this.#sample - this.#grownAt + 1 < calmSamples) return count;
-    return Math.min(count, this.#neededAt.findLastIndex((sample) => this.#sample - sample < this.#keptSamples));
+    return Math.min(count, this.#neededAt.findLastIndex((sample) => this.#sample - sample < calmSamples));
   }
 
   #lastingFree(freeCores: number): number {

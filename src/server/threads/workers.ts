@@ -22,10 +22,11 @@ import type { CommandReport } from '../../shard/thread-shards.ts';
 import { postToOwner, type ToWorker } from '../../shard/worker-mail.ts';
 import type { StartFailures } from './start-failures.ts';
 import { startPrepared } from './start-thread.ts';
-import { workersToLoad } from './thread-rule.ts';
+import { workersForData, workersToLoad } from './thread-rule.ts';
 
 export type ShardReport = CommandReport | SlowCycle | Question;
-type FromWorker = ShardReport | (OrderAnswer & { readonly shard: number }) | { readonly kind: 'ready' };
+type FromWorker = ShardReport | (OrderAnswer & { readonly shard: number }) | { readonly kind: 'ready' } |
+  { readonly kind: 'give-back' };
 
 export interface WorkersParts {
   readonly pool: ShardPool;
@@ -48,12 +49,16 @@ interface Worker {
   readonly kept: Map<number, unknown>;
   ended?: Promise<void>;
   isLeaving?: true;
+  /** Is there until the worker has answered the letter `give-back`. */
+  giving?: PromiseWithResolvers<void> | undefined;
 }
 
 /** A node that begins without a worker starts one at the latest when clients have been served for this time. */
 const threadlessMsMax = 1000;
 /** An indexer is given no further shards once it has been at a command for this time. */
 const stuckMs = 50;
+/** Nobody waits longer for a worker to give memory back. One that is at a slow command does so afterwards. */
+const givingMsMax = 1000;
 
 export class Workers {
   readonly #parts: WorkersParts;
@@ -131,11 +136,29 @@ export class Workers {
     return this.grow(workersToLoad(bytes, hostLimits().cores));
   }
 
+  /** Starts the workers that pay for a snapshot. A shard stays with one of them from its beginning to its end. */
+  prepareToSave(): Promise<void> {
+    const wanted = workersForData(this.#parts.pool.usedBytes, hostLimits().cores);
+    return wanted > 1 ? this.grow(wanted) : Promise.resolve();
+  }
+
   /** Has a node without a worker get one soon, since keys expire there, and memory is freed. Called once clients are served. */
   endThreadlessTime(): void {
     const clock = new Clock();
     // A test may move the clock to where keys expire, or have it stand still.
     if (this.count === 0) for (const each of [clock, { now: () => clock.uptimeMs() }]) callAt(each, each.now() + threadlessMsMax, () => void this.grow(1));
+  }
+
+  /** Has each worker return the memory that it does not use. */
+  async giveBack(): Promise<void> {
+    const answers = this.#workers.slice(0, this.count).map((worker, index) => {
+      if (worker === undefined || worker.giving !== undefined) return undefined;
+      worker.giving = Promise.withResolvers();
+      worker.port.postMessage({ kind: 'give-back' } satisfies ToWorker);
+      this.#owners.announceMail(index);
+      return worker.giving.promise;
+    });
+    await Promise.race([Promise.all(answers), delay(givingMsMax, undefined, { ref: false })]);
   }
 
   /** Lets the shards finish what has been requested and ends the threads. */
@@ -270,8 +293,12 @@ export class Workers {
     for (let next = receiveMessageOnPort(worker.port); next !== undefined; next = receiveMessageOnPort(worker.port)) this.#take(worker, next.message as FromWorker);
   }
 
-  #take({ ready }: Worker, message: FromWorker): void {
-    if (message.kind === 'ready') return ready.resolve(true);
+  #take(worker: Worker, message: FromWorker): void {
+    if (message.kind === 'ready') return worker.ready.resolve(true);
+    if (message.kind === 'give-back') {
+      worker.giving?.resolve();
+      return void (worker.giving = undefined);
+    }
     if (message.kind !== 'order') return this.#parts.onReport(message);
     const answer = this.#pending.get(message.number)?.[message.shard];
     return message.defect === undefined ? answer?.resolve(message) : answer?.reject(message.defect as Error);

@@ -4,6 +4,7 @@
  */
 import { idleMinutes, idleSeconds } from '../../keyspace/access-clock.ts';
 import { accessClock, expiryFlag, keyLength, keyOffset } from '../../keyspace/entry.ts';
+import { shownBytes } from '../../keyspace/expanded-bytes.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { SampledKey, Usage } from '../../observe/prefixes/report.ts';
 import { Glob } from '../../structures/glob.ts';
@@ -20,6 +21,8 @@ export interface SurveyWish {
   readonly keysPerSample: number;
   /** A key is idle if it has not been used for so long. */
   readonly idleSeconds: number;
+  /** Whether the sizes are for a restricted user. */
+  readonly isRestricted?: boolean | undefined;
 }
 
 export interface SurveyStep {
@@ -40,7 +43,7 @@ export interface SurveyMoment {
 const nameBytesMax = 128;
 
 export function surveyKeys(keyspace: Keyspace, cursor: WalkCursor, wish: SurveyWish, moment: SurveyMoment): SurveyStep {
-  const survey = new Survey(keyspace, wish, moment);
+  const survey = new Survey(keyspace, cursor.db, wish, moment);
   const next = walkEntries(keyspace, cursor, (entry) => survey.visit(entry));
   return { usages: survey.usages, samples: survey.samples, next };
 }
@@ -49,6 +52,7 @@ class Survey {
   readonly usages: Usage[];
   readonly samples: SampledKey[] = [];
   readonly #keyspace: Keyspace;
+  readonly #db: number;
   readonly #wish: SurveyWish;
   readonly #moment: SurveyMoment;
   /** Undefined stands for `*`. */
@@ -59,8 +63,9 @@ class Survey {
   readonly #chancePerByte: number = 0.5;
   readonly #leastChance: number = 0.5;
 
-  constructor(keyspace: Keyspace, wish: SurveyWish, moment: SurveyMoment) {
+  constructor(keyspace: Keyspace, db: number, wish: SurveyWish, moment: SurveyMoment) {
     this.#keyspace = keyspace;
+    this.#db = db;
     this.#wish = wish;
     this.#moment = moment;
     this.#chances = moment.chance;
@@ -83,7 +88,7 @@ class Survey {
 
   #add(usage: Usage, entry: number): number {
     const { arena } = this.#keyspace;
-    const bytes = this.#keyspace.entryBytes(entry);
+    const bytes = shownBytes(this.#keyspace, entry, this.#wish.isRestricted);
     const isPersistent = (arena.i32[entry * 2]! & expiryFlag) === 0;
     const isIdle = this.#idleSecondsOf(accessClock(arena, entry)) >= this.#wish.idleSeconds;
     usage.keyCount++;
@@ -97,12 +102,12 @@ class Survey {
     return bytes;
   }
 
-  #sample(entry: number, { weight, bytes, isPersistent, isIdle }: Omit<SampledKey, 'name' | 'isCut'>): void {
+  #sample(entry: number, { weight, bytes, isPersistent, isIdle }: Omit<SampledKey, 'db' | 'name' | 'isCut'>): void {
     const { arena } = this.#keyspace;
     this.#chances--;
     const length = keyLength(arena, entry);
     const name = Buffer.from(arena.u8.buffer, keyOffset(arena, entry), Math.min(length, nameBytesMax)).toString('latin1');
-    this.samples.push({ name, isCut: length > nameBytesMax, weight, bytes, isPersistent, isIdle });
+    this.samples.push({ db: this.#db, name, isCut: length > nameBytesMax, weight, bytes, isPersistent, isIdle });
   }
 
   #idleSecondsOf(clock: number): number {

@@ -208,22 +208,23 @@ test.runIf(isLong)('passwords may be any bytes', async () => {
   await again.stop();
 });
 
-test('an ACL file that takes the password of requirepass away is warned of, until it has one', async () => {
+test('an ACL file without a password for default leaves that of requirepass in force', async () => {
   const path = join(makeTempDir('users'), 'users.acl');
   writeFileSync(path, '');
   const server = await startTessera({ shards: 1, config: { aclfile: path, requirepass: 'secret' } });
   const client = await connect(server);
-  const warnings = (count: number) => until(`the log has ${count} warnings`,
-    () => server.log.split('anybody can connect').length === count + 1);
-  const problemsAfter = async (text: string): Promise<string[]> => {
+  const expectClosed = async () => expect(String(await (await connect(server)).callRaw('PING'))).toMatch(/^-NOAUTH/);
+  await expectClosed();
+  for (const text of ['user default on >other ~* +@all\n', 'user app on >other +@read\n']) {
+    await client.call('AUTH', 'secret');
     writeFileSync(path, text);
-    await client.call('ACL', 'LOAD');
-    return healthOf({ info: String(await client.call('INFO')) }).problems.filter(({ level }) => level === 'warning').map(({ code }) => code);
-  };
-  await warnings(1);
-  expect(await problemsAfter('user default on >other ~* +@all\n')).toEqual([]);
-  expect(await problemsAfter('user app on >other +@read\n')).toEqual(['password-ignored']);
-  await warnings(2);
+    expect(await client.call('ACL', 'LOAD')).toBe('OK');
+    await expectClosed();
+  }
+  expect(await client.call('AUTH', 'secret')).toBe('OK');
+  await client.call('ACL', 'SETUSER', 'default', 'nopass');
+  const { problems } = healthOf({ info: String(await client.call('INFO')) });
+  expect(problems.map(({ code }) => code)).toContain('password-ignored');
 });
 
 test('users are kept in an ACL file as people save it', async () => {

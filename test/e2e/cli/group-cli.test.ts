@@ -74,6 +74,7 @@ test.runIf(isLong)('a full group is restarted, and a journal that is left over e
   const call = (...words: string[]) => withClient({ host: '127.0.0.1', port: Number(primary.split(':')[1]) }, access, (client) => client.call(...words));
   const environment = { XDG_STATE_HOME: makeTempDir('state') };
   const restart = (...words: string[]) => runProgram(['group', 'restart', '--dir', dir, ...words], undefined, environment);
+  await call('CONFIG', 'SET', 'value-compression', 'no');
   await call('SET', 'large', 'x'.repeat(3_000_000));
   await call('CONFIG', 'SET', 'maxmemory', '2mb');
   await until('it is full', async () => (await status()).problems.join().includes('memory is full'));
@@ -99,6 +100,6 @@ test.runIf(isLong)('a restore fails if the group evicts keys meanwhile', async (
   await call('EVAL', "for i = 1, 5000 do redis.call('SET', i, string.rep('x', 2000)) end", '0');
   await group('backup', '--dir', dir, file);
   await call('FLUSHALL');
-  await call('CONFIG', 'SET', 'maxmemory', '4mb', 'maxmemory-policy', 'allkeys-lru');
+  await call('CONFIG', 'SET', 'maxmemory', '4mb', 'maxmemory-policy', 'allkeys-lru', 'value-compression', 'no');
   expect(await group('restore', '--dir', dir, file)).toMatchObject({ code: 1, errors: expect.stringContaining('the group has evicted') });
 });

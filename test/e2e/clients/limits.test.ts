@@ -88,6 +88,14 @@ test.each([
   expect(String(await client.readToEnd())).toBe('');
 });
 
+test('client-query-buffer-limit counts the empty arguments of a transaction', async () => {
+  await limit('client-query-buffer-limit', '1048576');
+  const client = await connect(shared);
+  const command = `*1001\r\n$3\r\nDEL\r\n${'$0\r\n\r\n'.repeat(1000)}`;
+  client.write(`MULTI\r\n${command.repeat(300)}DISCARD\r\nQUIT\r\n`);
+  expect(String(await client.readToEnd()).split('+QUEUED').length).toBeLessThan(270);
+});
+
 test('a command has more than a million arguments where memory allows it', async () => {
   const client = await connect(shared);
   await client.call('SET', 'a', 1);

@@ -113,3 +113,17 @@ test('HTTPS has the certificates of tls-port', async () => {
   client.close();
   await secure.stop();
 });
+
+test('plain HTTP is no way around the certificates that all other clients need', async () => {
+  const port = await claimPort();
+  const guarded = await startTessera({ shards: 1, tls: true, config: { 'http-port': String(port) } });
+  const client = await connect(guarded);
+  await client.call('ACL', 'SETUSER', 'app', 'on', '>secret', '+ping');
+  const statusOf = async (path: string, token = 'any') => (await ask(port, path, bearer(token))).status;
+  expect(await statusOf('/ping')).toBe(200);
+  expect(await client.call('CONFIG', 'SET', 'port', 0)).toBe('OK');
+  const paths = ['/ping', '/', '/page/live', '/metrics', '/health/live'];
+  expect(await Promise.all(paths.map((path) => statusOf(path)))).toEqual([403, 403, 403, 200, 200]);
+  expect(await statusOf('/ping', 'app:secret')).toBe(200);
+  await guarded.kill();
+});

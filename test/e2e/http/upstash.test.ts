@@ -143,6 +143,19 @@ test('a standard reader of events gets the lines of a message, none of which loo
   stop.abort();
 });
 
+test.each([
+  [{}, '\xff\xc3\xb6', '\xff\xc3\xb6'],
+  [{ 'Upstash-Encoding': 'base64' }, '\xff\xc3\xb6', '"\\udcff\xc3\xb6"'],
+  [{ 'Upstash-Encoding': 'base64' }, '{"a":"\xff"}', '{"a":"\\udcff"}'],
+])('events keep bytes that are not UTF-8, with the headers %j', async (more, message, text) => {
+  const [stop, headers] = [new AbortController(), { Authorization: 'Bearer none', ...more }];
+  const reader = (await fetch(`${server.httpUrl}/psubscribe/b*`, { headers, signal: stop.signal })).body!.getReader();
+  await reader.read();
+  await fetch(`${server.httpUrl}/publish/b%FE`, { method: 'POST', headers, body: Buffer.from(message, 'latin1') });
+  expect(Buffer.from((await reader.read()).value).toString('latin1')).toBe(`data: pmessage,b*,b\xfe,${text}\n\n`);
+  stop.abort();
+});
+
 test('MONITOR shows what others do', async () => {
   const stop = new AbortController();
   const { body } = await fetch(`${server.httpUrl}/monitor`, { headers: { Authorization: 'Bearer none' }, signal: stop.signal });

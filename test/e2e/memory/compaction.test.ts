@@ -1,4 +1,4 @@
-/** A server with the default settings compacts its memory. */
+/** A server compacts its memory. */
 import { expect, test } from 'vitest';
 import { connect, startTessera } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
@@ -7,7 +7,7 @@ const fill = "for i = 1, 40000 do redis.call('SET', 'key:' .. i, i .. ARGV[1]) e
 const thinOut = "for i = 1, 40000 do if math.random(10) > 1 then redis.call('DEL', 'key:' .. i) end end";
 
 test('the arenas follow the data after nine keys of ten are deleted, and a snapshot beside that is whole', async () => {
-  const server = await startTessera({ shards: 2, config: { activedefrag: 'no' } });
+  const server = await startTessera({ shards: 2, config: { activedefrag: 'no', 'value-compression': 'no' } });
   const client = await connect(server);
   const figure = async (name: string): Promise<number> => Number(new RegExp(`^${name}:(.+)`, 'm').exec(String(await client.call('INFO')))![1]);
   await client.pipeline([['EVAL', fill, 0, 'x'.repeat(1900)], ['EVAL', thinOut, 0]]);

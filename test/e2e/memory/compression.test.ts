@@ -25,7 +25,7 @@ let server: Server;
 let client: RespClient;
 
 beforeAll(async () => {
-  server = await startTessera({ hasManyCores: true, config: { appendonly: 'no', save: '' } });
+  server = await startTessera({ hasManyCores: true, config: { appendonly: 'no', save: '', 'value-compression-idle': '300' } });
   client = await connect(server);
 }, testMs);
 
@@ -78,7 +78,28 @@ test('idle values are compressed, and a snapshot cannot tell', async () => {
   const port = await claimPort();
   await client.call('CONFIG', 'SET', 'value-compression', 'no', 'http-port', port);
   expect((await ask(port, '/metrics')).body).toContain(`\ntessera_compression_saved_bytes ${await figure('compression_saved_bytes')}\n`);
-  expect([await client.call('GET', '{a}string'), await figure('compressed_keys')]).toEqual([values[0], 2]);
+  expect([await client.call('GET', '{a}string'), await figure('compressed_keys')]).toEqual([values[0], 3]);
+}, testMs);
+
+const usages = (asked: RespClient) => asked.pipeline(['same', 'other'].map((key) => ['MEMORY', 'USAGE', key]));
+
+test('a restricted user learns nothing from a size, and dictionaries go with FLUSHALL', async () => {
+  await client.pipelineRaw(Array.from({ length: 2000 }, (_, i) => ['SET', `page${i}`, webValue(random, 400)]));
+  await client.call('MSET', 'same', 'ab'.repeat(500), 'other', values[0]!.slice(0, 1000));
+  const plain = await usages(client);
+  await pass(client, 300_000);
+  await until('all are compressed', async () => await figure('compressed_keys') === 2002, patienceMs);
+  await client.call('ACL', 'SETUSER', 'writer', 'on', 'nopass', '%W~*', '+@all');
+  const writer = await connect(server);
+  await writer.call('AUTH', 'writer', 'any');
+  expect(await usages(writer)).toEqual(plain);
+  await client.call('ACL', 'SETUSER', 'writer', '%R~same');
+  const report = JSON.parse(String(await writer.call('MEMORY', 'PREFIXES', 'MATCH', 'same'))) as { bytes: number };
+  expect(report.bytes).toBe(await writer.call('MEMORY', 'USAGE', 'same'));
+  expect(await client.call('MEMORY', 'USAGE', 'same')).toBeLessThan(100);
+  expect(await figure('compression_dictionaries')).toBeGreaterThan(0);
+  await client.call('FLUSHALL');
+  expect(await figure('compression_dictionaries')).toBe(0);
 }, testMs);
 
 type Limit = [name: string, prefix: string, settings: (string | number)[]];
@@ -121,7 +142,8 @@ test.runIf(isLong)('check foresees the compressed size, and data that only just 
   await pass(client, 300_000);
   await until('all are compressed', async () => await figure('compressed_keys') === keyCount, patienceMs);
   const { output } = await runProgram(['check', `redis://127.0.0.1:${server.address.port}`]);
-  expect(Number(/With value-compression yes, about ([\d.]+)M/.exec(output)![1]) * 2 ** 20 / await figure('compressed_bytes')).toBeCloseTo(1, 0);
+  const foreseenBytes = Number(/About ([\d.]+)M of data/.exec(output)![1]) * 2 ** 20;
+  expect(foreseenBytes / await figure('compressed_bytes')).toBeCloseTo(1, 0);
   const maxmemory = Math.ceil(await figure('used_memory') * 1.04);
   // Under this policy a snapshot has no times of use, like an AOF.
   const config = { appendonly: 'no', save: '', 'value-compression': 'yes', maxmemory: String(maxmemory), 'maxmemory-policy': 'allkeys-random' };

@@ -14,7 +14,7 @@ import { until } from '../../support/until.ts';
 const kib = 1024;
 const value = 'x'.repeat(1000);
 const oom = "-OOM command not allowed when used memory > 'maxmemory'.\r\n";
-const config = { appendonly: 'yes', appendfsync: 'no', 'repl-diskless-sync-delay': '0' };
+const config = { appendonly: 'yes', appendfsync: 'no', 'repl-diskless-sync-delay': '0', 'value-compression': 'no' };
 
 let server: Server;
 let client: RespClient;

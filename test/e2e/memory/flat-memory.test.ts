@@ -25,11 +25,11 @@ async function figure(name: string): Promise<number> {
   return Number(new RegExp(`^${name}:(\\d+)`, 'm').exec(String(await client.call('INFO', 'memory')))![1]);
 }
 
-test.runIf(memoryReturn() !== undefined)('INFO accounts for most of the process', async () => {
-  let namedBytes = 0;
-  for (const part of ['heaps', 'buffers', 'rings', 'program']) namedBytes += await figure(`mem_process_${part}`);
+test.runIf(memoryReturn() !== undefined)('INFO accounts for the process to within a tenth', async () => {
+  let namedBytes = await figure('allocator_resident');
+  for (const part of ['heaps', 'buffers', 'rings', 'program', 'runtime']) namedBytes += await figure(`mem_process_${part}`);
   const share = namedBytes / server.residentBytes();
-  expect(share).toBeGreaterThan(0.6);
+  expect(share).toBeGreaterThan(0.9);
   expect(share).toBeLessThan(1.1);
 });
 

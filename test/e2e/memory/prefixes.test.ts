@@ -16,7 +16,7 @@ let httpPort: number;
 
 beforeAll(async () => {
   httpPort = await claimPort();
-  server = await startTessera({ shards: 3, config: { 'http-port': String(httpPort), 'enable-debug-command': 'yes' } });
+  server = await startTessera({ shards: 3, config: { 'http-port': String(httpPort), 'value-compression': 'no' } });
   client = await connect(server);
 });
 beforeEach(() => run(client, ['FLUSHALL', 'SELECT 0']));

@@ -15,7 +15,7 @@ let client: RespClient;
 let atStartBytes: number;
 
 beforeAll(async () => {
-  server = await startTessera({ asOperatorsDo: true, shards: 2 });
+  server = await startTessera({ asOperatorsDo: true, shards: 2, config: { 'value-compression': 'no' } });
   client = await connect(server);
   atStartBytes = server.residentBytes();
 });

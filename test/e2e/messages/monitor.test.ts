@@ -54,3 +54,22 @@ test('scripts and functions are shown, what they call, and transactions that are
   ]);
   await server.stop();
 });
+
+test('what a shard refuses or a transaction leaves out is not shown', async () => {
+  const server = await borrowSubject();
+  const [monitor, client] = [await connect(server), await connect(server)];
+  expect(await monitor.call('MONITOR')).toBe('OK');
+  const run = (lines: string) => client.pipeline(lines.split('; ').map((line) => line.split(' ')));
+  await run('WATCH w; SET w 1; MULTI; DEL a b; GET c; EXEC; WATCH w; SET w 2; MULTI; SELECT 0; DEL a; EXEC');
+  await run('MULTI; DEL a; EXEC NX w; MULTI; DEL w; EXEC XX w');
+  await run('MULTI; SET queued 1');
+  const other = await connect(server);
+  await other.call('CONFIG', 'SET', 'maxmemory', 1);
+  const refused = await run('EXEC; SET a 1; MSET a 1 b 2');
+  await other.call('CONFIG', 'SET', 'maxmemory', 0);
+  await client.call('ECHO', endMark);
+  expect(refused).toMatchObject(Array.from({ length: 3 }, () => ({ text: expect.stringContaining('OOM') })));
+  const names = (await linesUntil(monitor, endMark)).map((line) => line.split('"')[1]!.toUpperCase());
+  expect(names.join(' ')).toBe('WATCH SET MULTI EXEC WATCH SET MULTI EXEC MULTI EXEC MULTI DEL EXEC MULTI EXEC');
+  await server.stop();
+});

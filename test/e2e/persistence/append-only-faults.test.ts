@@ -18,7 +18,7 @@ afterEach(async () => {
   for (const server of running.splice(0)) await server.kill();
 });
 
-async function start(config: Record<string, string>, options: StartOptions = {}): Promise<{ server: Server; client: RespClient }> {
+async function start(config: Record<string, string | string[]>, options: StartOptions = {}): Promise<{ server: Server; client: RespClient }> {
   const server = await startTessera({ shards: 2, ...options, config });
   running.push(server);
   return { server, client: await connect(server) };
@@ -207,7 +207,7 @@ describe('WAITAOF while CONFIG SET turns the AOF on or off', () => {
 });
 
 describe('a stop with the default save points', () => {
-  const save = '3600 1 300 100 60 10000';
+  const save: string[] = [];
 
   it.runIf(isLong)('writes no snapshot if the server has run with the AOF since its start', async () => {
     const { server, client } = await start({ appendonly: 'yes', save });

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { healthOf } from '../../../src/health/health.ts';
 import { reasonToStay } from '../../../src/health/reason-to-stay.ts';
+import { refusalOf } from '../../group/members.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
 import { until } from '../../support/until.ts';
@@ -19,7 +20,7 @@ async function start(dir: string, appendonly: string, save = '') {
   return { server, client, facts, problems };
 }
 
-test('a start tells of newer data that it does not load, and of no other', async () => {
+test('a start refuses a snapshot that is older than the AOF, and tells of a newer one', async () => {
   const dir = makeTempDir('newer');
   const moved = await start(dir, 'yes');
   await moved.client.pipeline([['SET', 'a', 'old'], ['SAVE']]);
@@ -28,13 +29,18 @@ test('a start tells of newer data that it does not load, and of no other', async
     const timeOf = (name: string) => statSync(join(dir, name)).mtimeMs;
     return globSync('**/*.incr.aof', { cwd: dir }).some((name) => timeOf(name) > timeOf('dump.rdb'));
   });
+  // The AOF of a running server is not that of its neighbour.
+  await (await start(dir, 'no')).server.kill();
   await moved.server.stop();
 
+  expect(await refusalOf({ dir })).toMatch(/appendonlydir .* would serve the older dump.rdb: .*appendonly yes/);
+  const [root, away] = [join(dir, 'appendonlydir'), join(dir, 'away')];
+  renameSync(root, away);
   const old = await start(dir, 'no');
-  expect([await old.client.call('GET', 'a'), await old.problems()]).toEqual(['old', ['warning newer-file-not-loaded']]);
-  expect(old.server.log).toMatch(/WARNING The append only files in .*appendonlydir .* NOT loaded.*appendonly yes/);
+  expect([await old.client.call('GET', 'a'), await old.problems()]).toEqual(['old', []]);
   await old.client.call('SAVE');
   await old.server.stop();
+  renameSync(away, root);
 
   // As after a copy that came to the snapshot first.
   utimesSync(join(dir, 'dump.rdb'), 1, 1);
@@ -53,7 +59,7 @@ test('a start tells of newer data that it does not load, and of no other', async
   await saved.server.stop();
 
   rmSync(join(dir, 'dump.rdb'));
-  expect((await start(dir, 'no')).server.log).toMatch(/NOT loaded: with appendonly no the server starts empty/);
+  expect(await refusalOf({ dir })).toContain('with appendonly no the server would start empty');
 });
 
 test('a snapshot that was taken over is not called newer after a copy of the directory', async () => {
@@ -74,7 +80,7 @@ test.each([
   ['yes', '', 'down'],
   ['no', '3600 1', 'error'],
 ])(
-  'with appendonly %s, a server whose directory is deleted says so, and stops only once it has saved',
+  'with appendonly %s, a server whose directory is deleted refuses writes, and stops only once it has saved',
   async (appendonly, save, level) => {
     const dir = makeTempDir('deleted');
     const { server, client, facts, problems } = await start(dir, appendonly, save);
@@ -82,12 +88,14 @@ test.each([
     rmSync(dir, { recursive: true });
     await until('it has noticed', async () => (await problems()).includes(`${level} directory-missing`));
     expect(reasonToStay(await facts())).toMatch(/^the data is only in memory: .* is gone$/);
-    expect(await client.call('SET', 'after', 2)).toBe('OK');
+    expect(String(await client.callRaw('SET', 'after', 2))).toMatch(/^-MISCONF/);
+    expect(String(await client.callRaw('EVAL', "redis.call('SET', 'after', 2)", 0))).toMatch(/^-MISCONF/);
+    expect(await client.call('GET', 'before')).toBe('1');
     expect(String(await client.callRaw('SHUTDOWN'))).toBe(refusal);
     mkdirSync(dir);
     process.kill(server.pid, 'SIGTERM');
     expect(await server.exited).toBe(0);
-    expect(await (await start(dir, appendonly)).client.call('MGET', 'before', 'after')).toEqual(['1', '2']);
+    expect(await (await start(dir, appendonly)).client.call('MGET', 'before', 'after')).toEqual(['1', null]);
   },
 );
 
@@ -130,7 +138,7 @@ test('files that were put in place of its own are not written to, and its own ca
   rmSync(root, { recursive: true });
   for (const value of ['no', 'yes']) expect(await client.call('CONFIG', 'SET', 'appendonly', value)).toBe('OK');
   expect(await problems()).not.toContain('down directory-missing');
-  await client.call('SET', 'b', 2);
+  expect(await client.call('SET', 'b', 2)).toBe('OK');
   await server.kill();
   expect(await (await start(dir, 'yes')).client.call('MGET', 'a', 'b')).toEqual(['1', '2']);
 });
@@ -138,9 +146,9 @@ test('files that were put in place of its own are not written to, and its own ca
 test('WAITAOF confirms no write while the files are lost', async () => {
   const dir = makeTempDir('deleted');
   const { client, problems } = await start(dir, 'yes');
+  await client.call('SET', 'a', 1);
   rmSync(dir, { recursive: true });
   await until('it has noticed', async () => (await problems()).includes('down directory-missing'));
-  await client.call('SET', 'a', 1);
   expect(await client.call('WAITAOF', 1, 0, 200)).toEqual([0, 0]);
 });
 
@@ -166,4 +174,25 @@ test('a stop replaces single files that were deleted', async () => {
   for (const name of globSync('**/*.incr.aof', { cwd: dir })) rmSync(join(dir, name));
   await server.stop();
   expect(await (await start(dir, 'yes')).client.call('MGET', 'a', 'b')).toEqual(['1', '2']);
+});
+
+test('without an AOF, BGSAVE into a new directory lets writes in again', async () => {
+  const dir = makeTempDir('deleted');
+  const { client } = await start(dir, 'no', '3600 1');
+  const isRefused = async () => String(await client.callRaw('SET', 'a', 1)).startsWith('-MISCONF');
+  rmSync(dir, { recursive: true });
+  await until('writes are refused', isRefused);
+  mkdirSync(dir);
+  await client.call('BGSAVE');
+  await until('writes are accepted', async () => !(await isRefused()));
+  expect(await client.call('GET', 'a')).toBe('1');
+});
+
+test('what BGREWRITEAOF writes without an AOF keeps no server from starting', async () => {
+  const dir = makeTempDir('export');
+  const { server, client, facts } = await start(dir, 'no');
+  await client.pipeline([['SET', 'a', 'saved'], ['SAVE'], ['SET', 'a', 'exported'], ['BGREWRITEAOF']]);
+  await until('the files are written', async () => (await facts()).info.includes('aof_rewrite_in_progress:0'));
+  await server.kill();
+  expect(await (await start(dir, 'no')).client.call('GET', 'a')).toBe('saved');
 });

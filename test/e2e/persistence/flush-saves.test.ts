@@ -52,3 +52,15 @@ test('a snapshot that fails stops no writes, and without save points there is no
   await client.pipeline([['CONFIG', 'SET', 'save', ''], ['FLUSHALL']]);
   expect(existsSync(path)).toBe(false);
 });
+
+test('without save points it cancels a BGSAVE that began before it, and no later one', async () => {
+  const { server, client } = await start({});
+  const path = join(server.dir, 'dump.rdb');
+  await client.pipeline([['DEBUG', 'POPULATE', 200_000], ['BGSAVE'], ['FLUSHALL', 'SYNC']]);
+  const info = String(await client.call('INFO', 'persistence', 'memory')).split('\r\n');
+  for (const line of ['bgsave_in_progress:0', 'last_bgsave_status:ok', 'saves:0'])
+    expect(info).toContain(`rdb_${line}`);
+  expect([existsSync(path), info.includes('lazyfree_pending_objects:0')]).toEqual([false, true]);
+  await client.pipeline([['MULTI'], ['FLUSHALL'], ['SET', 'a', 1], ['EXEC'], ['BGSAVE']]);
+  await until('the snapshot is there', () => existsSync(path));
+});

@@ -1,8 +1,9 @@
 /** Data sets of Redis 8.12 and Valkey 9.2, of which this server does not know everything, are taken over, kept, and handed on. */
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
+import { zstdCompressSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { encodeRequest } from '../../../src/protocol/encode-request.ts';
 import { repliesToGreeting } from '../../support/greeting-replies.ts';
@@ -106,6 +107,16 @@ async function contents(client: RespClient): Promise<unknown[]> {
 test('a dump.rdb with commands between its keys is loaded in order', async () => {
   const [server, client] = await startWith(changing);
   expect(await contents(client)).toEqual(changed);
+  client.close();
+  await server.stop();
+}, timeoutMs);
+
+test('a dump.rdb that Valkey has compressed as a whole is loaded, and leaves no copy', async () => {
+  const envelope = Buffer.from('VCS\x01\x02\x00\x01', 'latin1');
+  const [server, client] = await startWith(Buffer.concat([envelope, zstdCompressSync(changing)]));
+  expect(await contents(client)).toEqual(changed);
+  const [, dir] = await client.call('CONFIG', 'GET', 'dir') as string[];
+  expect(readdirSync(dir!).filter((name) => name.endsWith('.rdb'))).toEqual(['dump.rdb']);
   client.close();
   await server.stop();
 }, timeoutMs);

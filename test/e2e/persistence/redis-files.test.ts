@@ -89,6 +89,14 @@ describe('files of redis-server', () => {
     expect(readdirSync(dir)).toContain('appendonly.aof');
   });
 
+  test.each([
+    ['SET', 'a', 2, 'NEWOPTION'], ['ZADD', 'z', 'NEW', 'OPTIONS', 1, 'm'], ['MOVE', 'a', 1, 'NEWOPTION'],
+  ])('are refused with an option of %s that is not known here', async (...command) => {
+    const dir = directoryWith(['SET', 'a', 1], ['MULTI'], command, ['EXEC']);
+    await expect(startTessera({ dir, config: { appendonly } })).rejects.toThrow(
+      new RegExp(`its command ${command[0]} at byte \\d+ cannot be applied here \\(ERR .*run BGREWRITEAOF`));
+  });
+
   test.runIf(isLong)('are refused if they need more databases', async () => {
     const dir = directoryWith(['SELECT', 20], ['SET', 'a', 1]);
     await expect(startTessera({ dir, config: { appendonly } })).rejects.toThrow(/holds keys of a database that does not exist, at byte 47: set databases to more/);

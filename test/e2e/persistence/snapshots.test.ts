@@ -64,7 +64,7 @@ describe('a snapshot', () => {
     expect(await use({ dir: functionsDir }, async (client) => await client.pipeline([['DBSIZE'], ['FCALL', 'answer', 0]]), startRedis)).toEqual([0, 42]);
   });
 
-  test('is written at the end where there are save points, and not where there are none or append only files', async () => {
+  test('is written at the end where there are save points, also next to append only files, and not where there are none', async () => {
     const dir = makeTempDir('snapshot');
     await use({ dir, config: { save: '3600 1' } }, async (client) => await client.call('SET', 'a', '1'));
     expect(readdirSync(dir)).toEqual(['dump.rdb']);
@@ -76,7 +76,7 @@ describe('a snapshot', () => {
     expect(readFileSync(join(dir, 'dump.rdb'))).toEqual(before);
     const other = makeTempDir('snapshot');
     await use({ dir: other, config: { appendonly: 'yes', save: '3600 1 300 100 60 10000' } }, async (client) => await client.call('SET', 'a', '1'));
-    expect(existsSync(join(other, 'dump.rdb'))).toBe(false);
+    expect(existsSync(join(other, 'dump.rdb'))).toBe(true);
   });
 
   test('begins when a save point is due, and SHUTDOWN NOSAVE leaves it as the last one', async () => {

@@ -243,7 +243,7 @@ describe('COMMAND', () => {
   it('filters by category and pattern', async () => {
     expect(await client.call('COMMAND', 'LIST', 'FILTERBY', 'ACLCAT', 'DANGEROUS')).toContain('flushall');
     expect(await client.call('COMMAND', 'LIST', 'FILTERBY', 'PATTERN', 'CONFIG|*')).toEqual(
-      ['config|get', 'config|help', 'config|resetstat', 'config|rewrite', 'config|set']);
+      ['config|get', 'config|help', 'config|info', 'config|resetstat', 'config|rewrite', 'config|set']);
   });
 
   it('shows DEBUG as one command', async () => {

@@ -50,6 +50,17 @@ test('one shard is busy and the others work', async () => {
   late.close();
 });
 
+test('a large command of another shard does not wait for the script that has the only worker', async () => {
+  const config = { 'io-threads-always-active': 'no', 'busy-reply-threshold': '20' };
+  const own = await startTessera({ shards: 2, config });
+  const [looper, writer] = await Promise.all([connect(own), connect(own)]);
+  const digest = String(await looper.call('SCRIPT', 'LOAD', "while true do redis.call('GET', KEYS[1]) end"));
+  looper.write(encodeCommand(['EVALSHA', digest, 1, held]));
+  await until('the script runs', async () => String(await writer.callRaw('GET', held)).startsWith('-BUSY'));
+  expect(await writer.call('SET', free, 'v'.repeat(1_000_000))).toBe('OK');
+  await own.kill();
+});
+
 describe('a shard is busy and its ring is full', () => {
   test('others are answered, and what was sent to it is executed afterwards', async () => {
     const writers = await Promise.all(Array.from({ length: 12 }, async () => await connect(server)));

@@ -145,7 +145,7 @@ test.runIf(isLong && process.platform === 'linux')('a door that has ended leaves
 test.runIf(isLong)('slow commands on more shards than there are workers leave another shard its scripts', async () => {
   const server = await startTessera({ shards: 4, config: { 'io-threads-always-active': 'no' } });
   const [admin, ...sleepers] = await Promise.all(Array.from({ length: 4 }, () => connect(server))) as [RespClient, ...RespClient[]];
-  expect(await figure(admin, 'running_workers')).toBe(2);
+  expect(await figure(admin, 'running_workers')).toBe(1);
   for (const [shard, sleeper] of sleepers.entries()) sleeper.write(`DEBUG SLEEP 20 SHARD ${shard}\r\n`);
   await until('more workers run', async () => await figure(admin, 'running_workers') === 4);
   expect(await Promise.race([admin.call('DEBUG', 'SLEEP', 0, 'SHARD', 3), sleepers[0]!.readReply()])).toBe('OK');

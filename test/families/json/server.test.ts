@@ -79,6 +79,7 @@ test('users are held to the category and to their keys', async () => {
 });
 
 test('documents count towards maxmemory and are evicted', async () => {
+  await client.call('CONFIG', 'SET', 'value-compression', 'no');
   await client.pipelineRaw(Array.from({ length: 40 }, (_, i) => ['JSON.SET', `k${i}`, '$', large]));
   const [usage, own] = await client.pipeline([['MEMORY', 'USAGE', 'k7'], ['JSON.DEBUG', 'MEMORY', 'k7']]) as number[];
   expect([own! > large.length, usage! > own!, usage! < own! + 100]).toEqual([true, true, true]);

@@ -58,7 +58,9 @@ describe.each([[2, 1], [3, 2]] as const)(`in RESP%i with %i shards (TEST_SEED=${
     }
   });
 
-  test('a cut prefix warns, and FT.CONFIG lifts the limit', async () => {
+  test('a prefix finds all its terms, unless FT.CONFIG sets a limit, which warns', async () => {
+    expect([(await ids('ite*')).length, (await ids('i*')).length]).toEqual([300, 300]);
+    await client.ft.configSet('MAXPREFIXEXPANSIONS', '200');
     expect((await ids('ite*')).length).toBe(200);
     expect(JSON.stringify(await client.sendCommand(['FT.SEARCH', 'i', 'ite*', 'NOCONTENT'])).includes('Max prefix expansions')).toBe(resp === 3);
     await client.ft.configSet('MAXPREFIXEXPANSIONS', '1000');

@@ -15,6 +15,7 @@ const held = async (member: ClusterMember) => JSON.parse(String((await run(membe
 const noIndex = (name: string) => ({ text: `${name}: no such index` });
 /** `indexes` has a letter for each index, in upper case if it has been restored. */
 const nodeWith = (indexes: string, changes: Record<string, number>, hasSlots = true): Holding => ({
+  dictionaries: [],
   definitions: [...indexes.toLowerCase()].map((name) => parseCreate([name, 'SCHEMA', 't', 'TAG'])),
   version: { changes, restored: [...indexes.replaceAll(/[a-z]/g, '').toLowerCase()] }, hasSlots,
 });

@@ -62,21 +62,33 @@ test(`a definition is read from its words and from an RDB file as it was (TEST_S
 /** The items of an index with one field, in version 25. */
 const indexOf = (name: string, field: readonly number[]) => [name, 0x53, 1, 'f', 0, ...field, 'HASH', 1, `${name}:`, 0, 0, 0, 0, 0.5, 0, 0, -1000, 0];
 
+function readerOf(items: readonly (string | number)[], version: number): ModuleReader {
+  const rdb = new RdbWriter();
+  const writer = new ModuleWriter(rdb);
+  for (const item of items) {
+    if (typeof item === 'string') writer.string(Buffer.from(`${item}\0`), 0, item.length + 1);
+    else if (Number.isInteger(item)) writer.unsigned64(BigInt(item));
+    else writer.double(item);
+  }
+  return new ModuleReader(new RdbReader(rdb.view(), 0, rdb.length), version);
+}
+
+test.each([[27, [0]], [28, [1, 10_240, 0]], [29, [0, 0, 0]]])('an HNSW field of version %i is read', (version, end) => {
+  const hnsw = [16, 0, -1, 16, 2, 1, 0, 0, 4, 0, 0, 12, 100, 20, 0.25, ...end];
+  const definitions = readDefinitions(readerOf([2, ...indexOf('a', hnsw), ...indexOf('b', hnsw)], version), () => {});
+  const field = { algorithm: 'HNSW', dimension: 4, m: 12, efConstruction: 100, efRuntime: 20 };
+  expect(definitions).toMatchObject(['a', 'b'].map((name) => ({ name, prefixes: [`${name}:`], fields: [field] })));
+});
+
 // Each field has its type, flags and place among the sortable ones, and then what its type keeps.
 test.each([
   ['TYPE', [16, 0, -1, 16, 0, 77, 4, 0, 0]],
   ['DISTANCE_METRIC', [16, 0, -1, 16, 0, 0, 4, 77, 0]],
 ])('an index that cannot be built for its %s is left out alone', (reason, oddField) => {
   const numeric = [2, 0, -1];
-  const rdb = new RdbWriter();
-  const writer = new ModuleWriter(rdb);
-  for (const item of [3, ...indexOf('before', numeric), ...indexOf('odd', oddField), ...indexOf('behind', numeric)]) {
-    if (typeof item === 'string') writer.string(Buffer.from(`${item}\0`), 0, item.length + 1);
-    else if (Number.isInteger(item)) writer.unsigned64(BigInt(item));
-    else writer.double(item);
-  }
+  const items = [3, ...indexOf('before', numeric), ...indexOf('odd', oddField), ...indexOf('behind', numeric)];
   const leftOut: string[] = [];
-  const definitions = readDefinitions(new ModuleReader(new RdbReader(rdb.view(), 0, rdb.length), 25), (what) => leftOut.push(what));
+  const definitions = readDefinitions(readerOf(items, 25), (what) => leftOut.push(what));
   expect(definitions.map(({ name }) => name)).toEqual(['before', 'behind']);
   expect(leftOut).toEqual([expect.stringMatching(`^the index odd: .*${reason}`)]);
 });

@@ -167,6 +167,7 @@ test('an index counts as used memory, follows eviction, and gives all memory bac
   const indexBytes = Number(await figure('i', 'total_index_memory_sz_mb')) * 2 ** 20;
   expect(indexBytes).toBeGreaterThan(500_000);
   expect(await infoOf('used_memory') - plain).toBeGreaterThan(indexBytes * 0.9);
+  await call('CONFIG SET value-compression no');
   await call(`CONFIG SET maxmemory-policy allkeys-random maxmemory ${Math.floor(plain + indexBytes * 0.8)}`);
   await until('keys are evicted', async () => await infoOf('evicted_keys') > 0);
   await call('CONFIG SET maxmemory-policy noeviction maxmemory 1');
@@ -200,7 +201,7 @@ test('a definition that Redis has serialized is restored once', async () => {
   const attributes = await figure('hash', 'attributes');
   await call('FT.DROPINDEX hash');
   expect([await call('_FT._RESTOREIFNX SCHEMA 24', payload.subarray(0, 100)), await call('_FT._RESTOREIFNX SCHEMA 99', payload)])
-    .toMatchObject([{ text: 'ERR The schema cannot be read' }, { text: 'ERR Only the versions 20 to 27 of a schema can be read' }]);
+    .toMatchObject([{ text: 'ERR The schema cannot be read' }, { text: 'ERR Only the versions 20 to 29 of a schema can be read' }]);
   expect([await call('_FT._RESTOREIFNX SCHEMA 24', payload), await call('FT._RESTOREIFNX SCHEMA 24', payload), await call('FT._LIST')]).toEqual(['OK', 'OK', ['odd', 'json', 'hash']]);
   expect([await figure('hash', 'attributes'), await keys('other', 'green')]).toEqual([attributes, ['H:2']]);
 });
@@ -288,9 +289,13 @@ test('while an index is being built no reply lacks keys unsaid, and nothing wait
   await call('FT.SYNUPDATE i group a b');
   const whole = waiting.call('FT.SEARCH', 'i', '*', 'LIMIT', 0, 0);
   for (const query of ['SEARCH i *', 'SEARCH i thoroughly', 'AGGREGATE i * WITHCURSOR']) expect(await call(`FT.${query} TIMEOUT 1`)).toMatchObject({ text: notYet });
+  expect(await third.call('FT.SEARCH', 'i', '*', 'TIMEOUT', 1)).toMatchObject({ text: notYet });
+  await call('CONFIG SET search-on-timeout return');
+  expect(await call('FT.SEARCH i * TIMEOUT 1')).toMatchObject({ text: notYet });
   expect(asMap(await third.call('FT.SEARCH', 'i', '*', 'NOCONTENT', 'TIMEOUT', 1)).get('warning')).toEqual(['Timeout limit was reached', notYet]);
   expect(asMap(await call('FT.HYBRID i SEARCH * VSIM @v $v TIMEOUT 1 PARAMS 2 v abcd')).get('warnings'))
     .toEqual(expect.arrayContaining(['Timeout limit was reached (SEARCH)', 'Timeout limit was reached (VSIM)']));
+  await call('CONFIG SET search-on-timeout fail');
   const dropped = dropping.call('FT.DROPINDEX', 'i', 'DD');
   expect([await keys('other', '*'), await call('FT.SYNUPDATE other group a b'), await call('FT.ALIASADD alias other')]).toEqual([[], 'OK', 'OK']);
   expect(await call('FT.SEARCH i * TIMEOUT 1')).toMatchObject({ text: notYet });

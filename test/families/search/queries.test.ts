@@ -139,16 +139,17 @@ describe('one node', () => {
   test('ends a query that needs too much memory or time with an error', async () => {
     const growth = ['APPLY', `"${'x'.repeat(10_000)}"`, 'AS', 's', 'APPLY', `format("${'%s'.repeat(10)}"${',@s'.repeat(10)})`, 'AS', 's'];
     expect(errorOf(await run(single, 'FT.AGGREGATE i * TIMEOUT 0', ...growth))).toMatch(/^Query needs more than 256 MB/);
-    await run(single, 'CONFIG SET search-on-timeout fail');
     expect(errorOf(await run(single, 'FT.AGGREGATE i * TIMEOUT 1 APPLY', `${'1+'.repeat(5000)}1`))).toBe('Timeout limit was reached');
-    await run(single, 'CONFIG SET search-on-timeout return');
   });
 
-  test('ends a query without a TIMEOUT after search-timeout, with the rows so far and a warning', async () => {
+  test('ends a query without a TIMEOUT after search-timeout: with an error, or if asked with the rows so far', async () => {
     const third = await connect(server);
     await third.pipeline([['HELLO', 3], ['CONFIG', 'SET', 'search-timeout', 20]]);
-    const reply = asMap(await run(third, 'FT.AGGREGATE i * LOAD 1 @n', ...slowSteps.slice(0, 8)));
-    await run(third, 'CONFIG SET search-timeout 0');
+    const query = ['FT.AGGREGATE i * LOAD 1 @n', ...slowSteps.slice(0, 8)] as const;
+    for (const each of [single, third]) expect(errorOf(await run(each, ...query))).toBe('Timeout limit was reached');
+    await run(third, 'CONFIG SET search-on-timeout return');
+    const reply = asMap(await run(third, ...query));
+    await run(third, 'CONFIG SET search-timeout 0 search-on-timeout fail');
     third.close();
     expect([reply.get('warning'), (reply.get('results') as Reply[]).length < count]).toEqual([['Timeout limit was reached'], true]);
   });
@@ -157,7 +158,9 @@ describe('one node', () => {
     const cutCount = async () => Number(/query_warnings_timeout:(\d+)/.exec(String(await run(single, 'INFO search')))![1]);
     const before = await cutCount();
     await run(single, 'FT.SEARCH i word1 TIMEOUT 0');
+    await run(single, 'CONFIG SET search-on-timeout return');
     await run(single, 'FT.AGGREGATE i * TIMEOUT 1 LOAD 1 @n', ...slowSteps.slice(0, 8));
+    await run(single, 'CONFIG SET search-on-timeout fail');
     expect(await cutCount()).toBe(before + 1);
     expect(healthOf({ info: String(await run(single, 'INFO')) }).problems.map(({ code }) => code)).toContain('search-results-cut');
   });

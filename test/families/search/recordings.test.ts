@@ -20,7 +20,8 @@ const comparedInfo = ['index_name', 'index_options', 'index_definition', 'attrib
 const isExcepted = ({ c }: Step, reply: string): boolean => exceptions.some(([command, ours]) => command.test(c.join(' ')) && ours.test(reply));
 
 let server: Server;
-beforeAll(async () => { server = await startTessera({ shards: 1 }); });
+// The recordings have Redis's default.
+beforeAll(async () => { server = await startTessera({ shards: 1, config: { 'search-min-prefix': '2' } }); });
 afterAll(() => server.kill());
 
 test.each([...longOnly(2), 3] as const)('answers as Redis does in RESP%i', async (protocol) => {

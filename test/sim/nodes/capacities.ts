@@ -13,6 +13,7 @@ export const reserves = {
   arenaBytesMax: 512 * mb,
   arenaGrowthPages: 16,
   threadReservedBytes: 0,
+  plainMarginBytes: 0,
   clientCountMax: 1024,
   allowanceBytes: 4 * kb,
   userLinesBytes: 64 * kb,

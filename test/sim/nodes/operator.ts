@@ -169,8 +169,9 @@ function* surveyCluster(world: World, pairs: readonly Pair[]): Task<Pair[] | str
 }
 
 /**
- * Closes a slot in the two cases that docs/cluster.md leaves to the operator: a power loss has taken SETSLOT back, or a replica has been elected
- * with copies of keys that an atomic migration would have deleted. Returns whether there was one.
+ * Closes a slot in the two cases that docs/cluster.md leaves to the operator: a power loss has taken SETSLOT back, or a
+ * replica that has been elected with copies of an atomic migration has restarted before it could delete them. Returns
+ * whether there was one.
  */
 function* closeLeftSlot({ scheduler: { faults }, plan }: World, node: Node, nodesText: string): Task<boolean> {
   const [, slot] = /\[(\d+)-[<>]-/.exec(nodesText) ?? [];

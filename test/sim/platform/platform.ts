@@ -35,6 +35,8 @@ const performance = {
 /** The variables of all simulated processes. */
 export const environment: Record<string, string> = {
   TESSERA_ASSERT_ALL: 'yes', TESSERA_MOVE_BLOCKS: 'yes', TESSERA_SUSPEND_SCRIPTS: 'yes', TESSERA_SKIP_REHEARSAL: 'yes',
+  TESSERA_COMPRESS_ALL: process.env['TESSERA_COMPRESS_ALL'] ?? 'no',
+  TESSERA_ALL_WORKERS: 'yes',
 };
 
 export type Capacities = Record<keyof typeof realCapacities, number>;

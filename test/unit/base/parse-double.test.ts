@@ -1,7 +1,7 @@
 /** Doubles are read as glibc's strtod reads them, rounded correctly, and refused where Redis refuses them. */
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { parseDecimal, parseDouble } from '../../../src/base/parse-double.ts';
+import { parseDouble, parseLenient } from '../../../src/base/parse-double.ts';
 import { roundsOf } from '../../support/long-run.ts';
 import { seed } from './seed.ts';
 
@@ -59,15 +59,15 @@ describe('a score', () => {
   });
 });
 
-describe('a bound of a range, or what is sorted,', () => {
+describe('a bound of a range', () => {
   test.each<[string, number]>([
     ['', 0], ['\0', 0], ['1\0x', 1], ['1e5000', Infinity], ['-1e5000', -Infinity], ['1e-5000', 0], ['-0', -0], ['inf', Infinity],
-    ['12', 12],
+    ['12', 12], [' 1', 1], ['0x10', 16], ['-0X1p4', -16],
   ])('%j is %d', (text, value) => {
-    expect(parse(text, parseDecimal)).toBe(value);
+    expect(parse(text, parseLenient)).toBe(value);
   });
 
-  test.each([' ', '1 ', ' 1', '0x10', '-0X1p4', 'x', 'nan', '1x', '+', '((1', '1e'])('%j is none', (text) => {
-    expect(parse(text, parseDecimal)).toBeNaN();
+  test.each([' ', '1 ', '0x', 'x', 'nan', '1x', '+', '((1', '1e'])('%j is none', (text) => {
+    expect(parse(text, parseLenient)).toBeNaN();
   });
 });

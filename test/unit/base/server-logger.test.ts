@@ -23,6 +23,25 @@ describe('ServerLogger', () => {
     }]);
   });
 
+  it('hides keys, replies and the messages of exceptions if it is told to', () => {
+    const { logger, lines, records } = collected('notice');
+    const write = () => {
+      logger.warning('The value of the key "a \\" secret" of database 0 is damaged', { reply: 'ERR secret', offset: 7 });
+      logger.warning('Failed', { error: new SyntaxError('bad token in\n"secret"') });
+      logger.warning('Failed', { error: 'at the key "secret"' });
+    };
+    write();
+    expect(lines.splice(0).filter((line) => line.includes('secret'))).toHaveLength(3);
+    logger.hidesUserData = true;
+    write();
+    expect(lines.join()).not.toContain('secret');
+    expect(records()).toMatchObject([
+      { msg: 'The value of the key *redacted* of database 0 is damaged', reply: '*redacted*', offset: 7 },
+      { error: { stack: expect.stringContaining('server-logger.test.ts') } },
+      { error: 'at the key *redacted*' },
+    ]);
+  });
+
   it.each([
     ['debug', ['a', 'b', 'c', 'd']],
     ['verbose', ['b', 'c', 'd']],

@@ -61,3 +61,12 @@ it('uses the room of patterns that have gone again', () => {
   expect(audience.hasRoom(Topic.pattern, ['x'.repeat(9_000_000), 'y'.repeat(9_000_000)])).toBe(false);
   expect(look(audience, Topic.channel, 'stays')).toEqual([3, 1]);
 });
+
+it('finds the channels that are left when most have gone', () => {
+  const audience = emptyAudience();
+  const names = Array.from({ length: 5000 }, (_, i) => `room:${i}`);
+  for (const name of names) audience.set(Topic.channel, name, 1, 2);
+  for (const name of names.slice(20)) audience.set(Topic.channel, name, 1, 0);
+  const counts = names.map((name) => look(audience, Topic.channel, name)[0]);
+  expect(counts).toEqual(names.map((_, i) => (i < 20 ? 2 : 0)));
+});

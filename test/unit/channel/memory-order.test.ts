@@ -14,6 +14,7 @@ const plainFloats: Record<string, string> = {
   'src/channel/layout.ts': 'makes the views',
   'src/channel/memory-reports.ts': 'an older inherited size only shifts the moment at which writers wait',
   'src/channel/place-counter.ts': 'an older checkpoint gives the same place',
+  'src/channel/process-memory.ts': 'an older limit only shifts the moment at which it applies',
   'src/channel/ring.ts': 'the tail hands records over',
   'src/channel/sequence.ts': 'the lock of a shard hands places over',
   'src/channel/background-budget.ts': 'a lost update lets one step go uncharged',

@@ -20,7 +20,7 @@ function publishing(...texts: string[]): Request {
 describe('news', () => {
   it('keep a long command of a script whole', () => {
     const writer = new NewsWriter();
-    writer.scriptCall(1, 'x'.repeat(10_000));
+    writer.text(NewsKind.scriptCall, 'x'.repeat(10_000), 1);
     expect(read(writer)).toEqual([`${NewsKind.scriptCall} 0 1 ${'x'.repeat(10_000)} `]);
   });
 

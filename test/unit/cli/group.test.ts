@@ -61,6 +61,26 @@ test('a group that is well is drawn as its primary sees it', () => {
   ]);
 });
 
+const differing = (myself: string, ...names: string[]): Answer => ({
+  ...answerOf(myself, `group_files_differences:${names.length}`),
+  differences: names.map((name) => ({ name, remedy: 'apply', files: '1', running: '2' })),
+});
+
+const warningsIf = (...lists: string[][]): string[] => {
+  const answers = lists.map((names, i) => differing(`${'abc'[i]}:1`, ...names));
+  const { warnings } = statusWith(Object.fromEntries(answers.map((answer) => [answer.group.myself, answer])));
+  return warnings.map((text) => text.replace(/ the configuration files differ.*|, but most.*/, ''));
+};
+
+test('after a harmless change from one file, the warning names the member that has it', () => {
+  const lone = 'c:1: the group runs with its lfu-log-factor';
+  expect(warningsIf(['lfu-log-factor'], ['lfu-log-factor'])).toEqual([lone]);
+  expect(warningsIf(['lfu-log-factor', 'timeout'], ['lfu-log-factor'])).toEqual(['a:1:', lone]);
+  expect(warningsIf(['lfu-log-factor'])).toEqual(['a:1:']);
+  expect(warningsIf(['timeout'], ['timeout'])).toEqual(['a:1:', 'b:1:']);
+  expect(warningsIf(['lfu-log-factor'], ['lfu-log-factor'], ['lfu-log-factor'])).toEqual(['a:1:', 'b:1:', 'c:1:']);
+});
+
 test('zones are drawn where members have them', () => {
   const lines = drawGroup(statusWith({ 'b:1': answerOf('b:1', 'availability_zone:east') }), { width: 100, paint: (_, text) => text });
   expect(lines.slice(2, 5).map((line) => line.split(/ {2,}/).at(-1))).toEqual(['ZONE', 'Tessera 0.1.0', 'east']);
@@ -108,7 +128,7 @@ test('a server that has not been added yet is told so', () => {
 });
 
 test.each<[string, Record<string, Answer | string>, string[]]>([
-  ['is gone', { 'a:1': answerOf('a:1', 'member2:address=b:1,role=replica,reachable=0,in_sync=0'), 'b:1': 'Connection refused' }, ['the replica b:1 does not answer']],
+  ['is gone', { 'a:1': answerOf('a:1', 'member2:address=b:1,role=replica,reachable=0,in_sync=0'), 'b:1': 'Connection refused' }, ['the member b:1 does not answer']],
   ['answers the primary only', { 'b:1': 'Connection refused' }, ['b:1 cannot be asked from here: Connection refused']],
   ['tells why its disk fails', { 'b:1': answerOf('b:1', 'aof_last_write_status:err\r\naof_last_write_error:No space left on device') },
     ['b:1: the append-only files cannot be written: No space left on device']],

@@ -47,9 +47,13 @@ describe.each(Object.entries(parsers))('tessera %s', (_, parse) => {
   });
 });
 
-test.each(Object.keys(parsers))('what --user without a password means to %s', (command) => {
-  const access = command === 'keys' || command === 'import' ? { login: { user: 'ann', password: '' } } : {};
-  expect(parsers[command]!([':1', '--user', 'ann'])).toHaveProperty('access', access);
+test.each(Object.keys(parsers))('%s logs in with --user alone', (command) => {
+  expect(parsers[command]!([':1', '--user', 'ann'])).toHaveProperty('access', { login: { user: 'ann', password: '' } });
+});
+
+test('--user alone counts beside --dir too', () => {
+  const request = requestOf(['cluster', 'status', '--dir', 'nodes', '--user', 'ann']);
+  expect(request).toHaveProperty('access', { login: { user: 'ann', password: '' } });
 });
 
 test.each(['cluster restore', 'group restore', 'backup', 'restore'])('%s refuses a database, which it would not keep to', (command) => {

@@ -1,9 +1,7 @@
 /** Which values are compressed and when, and that commands cannot tell. */
 import { describe, expect, it } from 'vitest';
-import { linuxFfi } from '../../../src/base/ffi.ts';
 import { Random } from '../../../src/base/random.ts';
 import { slotOfKey } from '../../../src/base/slot-of-key.ts';
-import { portableZstd, zstd } from '../../../src/base/zstd.ts';
 import { Setting } from '../../../src/channel/control.ts';
 import { Dictionaries } from '../../../src/cold/dictionaries.ts';
 import { DictionaryTrainer } from '../../../src/cold/dictionary-trainer.ts';
@@ -15,7 +13,7 @@ import { IdleCompression } from '../../../src/eviction/idle-compression.ts';
 import { PayloadScale } from '../../../src/persistence/rdb/payload-facts.ts';
 import { KeyWalk } from '../../../src/shard/key-walk.ts';
 import { jsonValue, randomValue, webValue } from '../../support/web-values.ts';
-import { CommandBench } from '../commands/command-bench.ts';
+import { CommandBench, type CommandLine } from '../commands/command-bench.ts';
 import { effectText, RecordedEffects } from '../commands/recorded-effects.ts';
 import { StrictArena } from '../memory/strict-arena.ts';
 import { piecesOf } from '../shard/steps.ts';
@@ -37,19 +35,112 @@ function setUp(usesDictionary = true) {
   return { bench, keyspace, compressed: keyspace.compressed, idle, random: new Random(1) };
 }
 
+const nameOf = (i: number): string => `${['user:profile:', 'cache/pages/v2/'][i % 2]}${i * 7919}`;
+
 describe('compression', () => {
+  it.each([
+    [
+      'list',
+      (i: number, text: string) => ['RPUSH', 'k', `${i} ${text}`],
+      'LRANGE k 0 -1',
+      ['LSET k 900 x', 'LPOP k 70', 'RPUSH k y', 'LREM k 0 x', 'LTRIM k 500 -500'],
+    ],
+    [
+      'stream',
+      (i: number, text: string) => ['XADD', 'k', `${i + 1}-0`, 'field', text],
+      'XRANGE k - +',
+      ['XDEL k 900-0 901-0 2000-0', 'XADD k 3000-0 a b', 'XTRIM k MAXLEN 1495', 'XDELEX k ACKED IDS 1 1200-0'],
+    ],
+  ])('takes the nodes of a %s far from its ends at once, and all when it is idle', (_, adding, reading, changes) => {
+    const [{ bench, keyspace, compressed, idle, random }, plain] = [setUp(), new CommandBench()];
+    Object.assign(keyspace.limits, { valueCompression: 1 });
+    const agree = (line: CommandLine) => expect(bench.run(line)).toBe(plain.run(line));
+    for (let i = 0; i < 2000; i++) agree(adding(i, webValue(random, 200)));
+    const savedWhileInUse = compressed.figure('savedBytes');
+    expect(savedWhileInUse).toBeGreaterThan(40_000);
+    for (const change of changes) {
+      idle(60);
+      for (const line of [
+        reading,
+        'DUMP k',
+        'DEBUG DIGEST',
+        'OBJECT ENCODING k',
+        'COPY k copy REPLACE',
+        change,
+        reading,
+      ])
+        agree(line);
+      bench.check();
+    }
+    expect(compressed.figure('savedBytes')).toBeGreaterThan(2 * savedWhileInUse);
+    bench.checkAndFlush();
+    expect([compressed.figure('savedBytes'), compressed.figure('bytes')]).toEqual([0, 0]);
+  });
+
+  it('takes what idle keys begin with only once, and commands cannot tell', () => {
+    const [{ bench, keyspace, idle }, plain] = [setUp(), new CommandBench()];
+    const agree = (line: CommandLine) => expect(bench.run(line)).toBe(plain.run(line));
+    const names = Array.from({ length: 3000 }, (_, i) => nameOf(i));
+    for (const [i, name] of names.entries())
+      agree(
+        [
+          ['SET', name, 'v', 'EX', '9999'],
+          ['SET', name, '1'],
+          ['SADD', name, 'a'],
+        ][i % 3]!,
+      );
+    const before = keyspace.arena.usedBytes;
+    for (const seconds of [60, 30]) idle(seconds);
+    plain.nowMs = bench.nowMs;
+    expect(before - keyspace.arena.usedBytes).toBeGreaterThan(names.length * 8);
+    for (const line of [
+      'KEYS *',
+      'SCAN 0 COUNT 500 MATCH user:*',
+      'DEBUG DIGEST',
+      'GET user:profile:',
+      'GET user:profile:00',
+    ])
+      agree(line);
+    const changes = ['EXPIRE # 50', 'APPEND # xy', 'SET # w KEEPTTL', 'SADD # b', 'RENAME # #x', 'PERSIST #', 'DEL #'];
+    for (const [i, name] of names.entries()) {
+      for (const line of [changes[i % changes.length]!, 'PTTL #', 'DUMP #']) agree(line.replaceAll('#', name));
+    }
+    expect(bench.effects().slice(-3000)).toEqual(plain.effects().slice(-3000));
+    agree('DEBUG DIGEST');
+    bench.checkAndFlush();
+  });
+
   it('takes the values that have been idle, and counts what it saves', () => {
-    const { bench, keyspace: { arena }, compressed, idle, random } = setUp();
+    const {
+      bench,
+      keyspace: { arena },
+      compressed,
+      idle,
+      random,
+    } = setUp();
     for (let i = 0; i < 50; i++) bench.run(['SET', `{${i % 2}}${i}`, webValue(random, 3000)]);
     const before = arena.usedBytes;
     idle(59);
     expect(compressed.count).toBe(0);
     bench.run('GET {0}0');
     bench.takeEffects();
-    idle(15);
-    expect([compressed.count, compressed.figure('savedBytes'), bench.effects()]).toEqual([49, before - arena.usedBytes, []]);
+    idle(30);
+    expect([compressed.count, compressed.figure('savedBytes'), bench.effects()]).toEqual([
+      49,
+      before - arena.usedBytes,
+      [],
+    ]);
     expect(compressed.figure('savedBytes')).toBeGreaterThan(49 * 1500);
-    for (const line of ['EXISTS {1}1', 'TYPE {1}1', 'EXPIRE {1}1 1000', 'MEMORY USAGE {1}1', 'SET {0}2 x', 'DEL {1}3', 'GET {0}4']) bench.run(line);
+    for (const line of [
+      'EXISTS {1}1',
+      'TYPE {1}1',
+      'EXPIRE {1}1 1000',
+      'MEMORY USAGE {1}1',
+      'SET {0}2 x',
+      'DEL {1}3',
+      'GET {0}4',
+    ])
+      bench.run(line);
     expect([compressed.count, compressed.figure('decompressions')]).toEqual([46, 1]);
     bench.checkAndFlush();
     expect([compressed.count, compressed.figure('savedBytes'), compressed.figure('bytes')]).toEqual([0, 0, 0]);
@@ -59,12 +150,21 @@ describe('compression', () => {
     ['a string', ['SET', 'k', webValue(new Random(1), 500), 'EX', '9999'], 'GET k'],
     ['a large string', ['APPEND', 'k', webValue(new Random(1), 1000).repeat(300)], 'GET k'],
     ['a hash', ['HSET', 'k', ...fields], 'HGETALL k'],
-    ['a JSON document', ['JSON.SET', 'k', '$', `[1.0,1e300,-0.0,"\\u00e9",${jsonValue(new Random(1), 5000)}]`], 'JSON.GET k'],
+    ['a hash with a long field', ['HSET', 'k', ...fields, 'long', 'x'.repeat(100), '7', '-12'], 'HMGET k long 7'],
+    ['a set', ['SADD', 'k', ...fields, '7'], 'SMEMBERS k'],
+    ['a set of integers', ['SADD', 'k', ...fields.map((_, i) => `${2 ** 40 + i}`)], 'SMEMBERS k'],
+    ['a sorted set', ['ZADD', 'k', ...fields.flatMap((field, i) => [`${i / 4}`, field])], 'ZRANGE k 0 -1 WITHSCORES'],
+    ['a short list', ['LPUSH', 'k', ...fields], 'LRANGE k 0 -1'],
+    [
+      'a JSON document',
+      ['JSON.SET', 'k', '$', `[1.0,1e300,-0.0,"\\u00e9",${jsonValue(new Random(1), 5000)}]`],
+      'JSON.GET k',
+    ],
   ])('leaves %s as it was', (_, making, reading) => {
     const { bench, keyspace, compressed, idle } = setUp();
     bench.run(making);
-    Object.assign(keyspace.limits, { hashMaxListpackEntries: 1 });
-    const lines = ['OBJECT ENCODING k', 'DUMP k', reading, 'OBJECT ENCODING k', 'PEXPIRETIME k'];
+    Object.assign(keyspace.limits, { hashMaxListpackEntries: 1, setMaxListpackEntries: 1, zsetMaxListpackEntries: 1 });
+    const lines = ['OBJECT ENCODING k', 'DUMP k', 'DEBUG DIGEST', reading, 'OBJECT ENCODING k', 'PEXPIRETIME k'];
     const rewritten = (): string[] => {
       const effects = new RecordedEffects();
       effects.changeDatabases();
@@ -88,9 +188,17 @@ describe('compression', () => {
     effects.changeDatabases();
     const parts = new PartEmitter(keyspace, effects);
     const all = new Uint8Array(16_384).fill(1);
-    const walk = new KeyWalk(keyspace, EffectLog.create(2 ** 16, LogControl.create('no')), { slots: all, databases: all }, {
-      position: 0, write: () => undefined, end: () => undefined, writePart: (...part) => parts.emit(...part),
-    });
+    const walk = new KeyWalk(
+      keyspace,
+      EffectLog.create(2 ** 16, LogControl.create('no')),
+      { slots: all, databases: all },
+      {
+        position: 0,
+        write: () => undefined,
+        end: () => undefined,
+        writePart: (...part) => parts.emit(...part),
+      },
+    );
     while (walk.mayStep) {
       walk.step();
       idle(60);
@@ -129,28 +237,5 @@ describe('compression', () => {
     });
     expect(withIt!.bytes).toBeLessThan(without!.bytes * 0.85);
     expect(scale.savedBytes / withIt!.savedBytes).toBeCloseTo(1, 1);
-  });
-
-  it('makes a further dictionary only when the data has changed', () => {
-    const trainer = new DictionaryTrainer(new Dictionaries());
-    const random = new Random(1);
-    const values = Array.from({ length: 499 }, () => Buffer.from(webValue(random, 400)));
-    const counts = [values, values, values.map((value) => value.toReversed())].map((some) => {
-      for (let i = 0; i < 20_100; i++) trainer.note(some[i % some.length]!);
-      return trainer.dictionaries.newest;
-    });
-    expect(counts).toEqual([1, 1, 2]);
-  });
-
-  it.runIf(linuxFfi() !== undefined)('calls zstd directly, with frames that node:zlib reads and makes too', () => {
-    const [content, plain] = [1, 2].map((seed) => Buffer.from(jsonValue(new Random(seed), 2000))) as [Buffer, Buffer];
-    const dictionary = { content, digest: zstd().digest(content) };
-    expect(zstd()).not.toBe(portableZstd);
-    for (const [from, to] of [[zstd(), portableZstd], [portableZstd, zstd()]] as const) {
-      const target = Buffer.alloc(plain.length);
-      to.decompress(from.compress(plain, plain.length, dictionary)!, target, dictionary);
-      expect([target.equals(plain), from.compress(plain, 100)]).toEqual([true, undefined]);
-    }
-    zstd().release(dictionary.digest);
   });
 });

@@ -19,7 +19,9 @@ import { noKeyWaits } from '../../../src/commands/call/key-waits.ts';
 import { tasksAtOnce } from '../../../src/commands/call/long-tasks.ts';
 import type { ShardCommand } from '../../../src/commands/table/command.ts';
 import { findKeys, KeyList } from '../../../src/commands/table/keys.ts';
-import { arityOf, flagsOf, fullNames, lookup, lookupSubcommand, Place, placeOf, rows } from '../../../src/commands/table/table.ts';
+import {
+  arityOf, flagsOf, fullNames, hasExtraWord, lookup, lookupSubcommand, Place, placeOf, rows,
+} from '../../../src/commands/table/table.ts';
 import {
   encodingOf, expiry64, expiryFlag, fieldExpiryFlag, isBlessed, keyLength, keyOffset, typeOf, typeShift, valueLength, valueOffset, ValueType,
 } from '../../../src/keyspace/entry.ts';
@@ -216,7 +218,8 @@ export class CommandBench {
     const argc = words.length;
     const id = this.#lookup(bytes, args, argc);
     const arity = arityOf[id]!;
-    if (arity > 0 ? argc !== arity : argc < -arity) {
+    const is = (i: number, word: Uint8Array): boolean => Buffer.from(String(words[i]).toLowerCase()).equals(word);
+    if ((arity > 0 ? argc !== arity : argc < -arity) && !hasExtraWord(id, { argc, is })) {
       this.reply.error(errors.wrongArity(fullNames[id]!));
       return;
     }

@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import type { Logger } from '../../../src/base/logger.ts';
+import type { Option } from '../../../src/config/option.ts';
 import { type OptionName, options } from '../../../src/config/options.ts';
 import { limitClients } from '../../../src/server/descriptor-limit.ts';
 import { fitToWitness } from '../../../src/server/node-limits.ts';
@@ -30,8 +31,10 @@ test('threads that were chosen are kept, also if they are as many as cores gives
 });
 
 test.each(derivedNames)('%s is kept if it was set to the default of this host', async (name) => {
-  const loaded = loadText('', `--${name}`, String(options[name].fallback));
-  expect(await rewrittenLines(loaded)).toHaveLength(1);
+  const option = options[name] as Option<unknown>;
+  const loaded = loadText('', `--${name}`, option.format(option.fallback));
+  // Save points add up, so a line before them removes those of other lines.
+  expect(await rewrittenLines(loaded)).toHaveLength(name === 'save' ? 2 : 1);
   expect(load([loaded.path]).config.isGiven(name)).toBe(true);
 });
 
@@ -39,6 +42,18 @@ test('a backlog that CONFIG SET has given its default size stays at that', async
   const loaded = loadText('');
   await loaded.config.configSet([['repl-backlog-size', '1mb']], local);
   expect(await rewrittenLines(loaded)).toEqual(['repl-backlog-size 1mb']);
+});
+
+test.each([
+  ['', false],
+  ['group "127.0.0.1:1 127.0.0.1:2 127.0.0.1:3"', true],
+  ['group "127.0.0.1:1 127.0.0.1:2 127.0.0.1:3"\nappendonly no', false],
+  ['cluster-enabled yes', false],
+  ['cluster-enabled yes\nsync-replication yes', true],
+])('with %j appendonly is %s, also after a rewrite', async (text, isOn) => {
+  const loaded = loadText(`${text}\n`);
+  expect(await rewrittenLines(loaded)).toEqual(text.match(/.+/g) ?? []);
+  expect([loaded.config.values.appendonly, load([loaded.path]).config.values.appendonly]).toEqual([isOn, isOn]);
 });
 
 test('a line that was added for the next start stays', async () => {

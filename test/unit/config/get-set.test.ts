@@ -19,7 +19,7 @@ describe('configGet', () => {
   it('answers names and patterns, each option once', () => {
     expect(get(new Config(), 'max*', 'maxm*', 'MAXCLIENTS', 'nope')).toEqual({
       maxclients: '10000', maxmemory: '0', 'maxmemory-policy': 'noeviction', 'maxmemory-cold': '0', 'maxmemory-samples': '5',
-      'maxclients-reserved': '0', 'maxmemory-scripts': '0',
+      'maxclients-reserved': '0', 'maxmemory-scripts': '0', 'maxmemory-process': '0',
       'maxmemory-clients': '0', 'maxmemory-eviction-tenacity': '10',
       'max-new-connections-per-cycle': '10', 'max-new-tls-connections-per-cycle': '1',
     });

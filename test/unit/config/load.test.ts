@@ -158,7 +158,7 @@ describe('directives without effect', () => {
   });
 
   it.each([
-    ['disable-thp', 'yes', 'no'], ['hide-user-data-from-log', 'yes', 'no'],
+    ['disable-thp', 'yes', 'no'],
     ['propagation-error-behavior', 'panic', 'ignore'], ['oom-score-adj', 'yes', 'no'],
   ])('are warned of where they would save memory or protect data, as %s %s', async (name, asking, actual) => {
     const warning = expect.stringContaining(`'${name}' is accepted without effect`);

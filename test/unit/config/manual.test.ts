@@ -66,7 +66,7 @@ describe('cluster.conf', () => {
     expect(mine.length).toBe(option.lines(option.fallback).length);
     const context = { current: option.fallback, isFirst: true, directory: process.cwd() };
     for (const { words, isExample } of mine) {
-      const isUnset = option.format(option.fallback) === '' || fromHost.includes(name);
+      const isUnset = option.format(option.fallback) === '' || fromHost.includes(name) || option.isDerived;
       const isDefault = option.format(option.parse(words, context)) === option.format(option.fallback);
       expect({ words, isRight: isExample ? isUnset : isDefault }).toEqual({ words, isRight: true });
     }

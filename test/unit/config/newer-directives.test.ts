@@ -89,5 +89,5 @@ test('a protected cluster bus needs TLS, at the start and afterwards', async () 
     local,
   );
   await expect(config.configSet([['cluster-bus-port-protected-mode', 'yes']], local)).rejects.toThrow("can't enable");
-  expect([config.values['tls-cluster'], config.values['cluster-bus-port-protected-mode']]).toEqual([false, false]);
+  expect([config.values['tls-cluster'], config.values['cluster-bus-port-protected-mode']]).toEqual([false, 'no']);
 });

@@ -118,7 +118,7 @@ export class DoorRig {
       messages: new Broker<Session>({
         door: links.door, audience: control.audience, passOn() {},
         inOrder: (step): boolean => door.deliveries.inOrder(step),
-        deliver: (client, bytes, length): void => door.deliveries.push(client, bytes, length),
+        deliver: (client, bytes, length, number): void => door.deliveries.push(client, bytes, length, number),
         onMissed: (client): void => door.closeNow(client),
       }),
       noteDefect: (command: string) => { this.defects.push(command); },

@@ -51,7 +51,7 @@ function drawCommand(random: Random): string {
   const kinds = [
     ...times(4, () => () => `SET ${key()} ${value()}`),
     ...times(4, () => () => `GET ${key()}`),
-    () => `SET ${key()} 1 PXAT 1`,
+    () => `MSETEX 1 ${key()} 1 PXAT 1`,
     () => `INCR ${key()}`,
     () => `APPEND ${key()} ${value()}`,
     () => `EXPIRE ${key()} 100`,

@@ -93,10 +93,12 @@ describe.each(['disk', 'compression'])('with %s', (way) => {
     expect(await ask('GETEX warm-k0 EX 100', 'EXPIRE k19 100', 'DEL k19')).toMatch(/x\r\n:1\r\n:1\r\n$/);
   });
 
-  it('a value that is larger than the margin stays in memory from its second read on', async () => {
-    const { ask, beyondBytes } = await open(way, 'maxmemory');
+  it('a value that is larger than the margin stays in memory once it is read repeatedly', async () => {
+    const { ask, beyondBytes, settings } = await open(way, 'maxmemory');
+    settings[Setting.compressionIdleSeconds] = 5;
     const usageAfterRead = async () => Number((await ask(reads[0]!, 'MEMORY USAGE k0')).split(':')[1]);
-    expect(await usageAfterRead()).toBeLessThan(valueBytes);
+    // The first read that wants the value plain only makes room for it.
+    for (let i = 0; i < (way === 'disk' ? 1 : 4); i++) expect(await usageAfterRead()).toBeLessThan(valueBytes);
     expect(await usageAfterRead()).toBeGreaterThan(valueBytes);
     expect(beyondBytes()).toBeLessThanOrEqual(0);
   });

@@ -55,6 +55,16 @@ test.each<[string, Change, string[]]>([
   ['swapping', (i) => ({ swappedBytes: 1e9, majorFaults: 500 * i }), ['swapping']],
   ['unused pages in swap', () => ({ swappedBytes: 1e7, majorFaults: 500 }), []],
   ['a small container', () => ({ memoryBytes: 5e7 }), ['host-memory-full']],
+  [
+    'a process that is too small for its maxmemory',
+    () => 'used_memory:950000 maxmemory:5000000 maxmemory_room:1000000 maxmemory_policy:allkeys-lru',
+    ['host-memory-full'],
+  ],
+  [
+    'a process with room for its maxmemory',
+    () => 'used_memory:950000 maxmemory:1000000 maxmemory_room:1010000 maxmemory_policy:allkeys-lru',
+    [],
+  ],
   ['a full disk', () => ({ disk: { freeBytes: 1e7, sizeBytes: 1e10 } }), ['disk-nearly-full']],
   ['a disk that fills', (i) => ({ disk: { freeBytes: 5e9 - 1e8 * i, sizeBytes: 1e10 } }), ['disk-filling']],
   ['slow syncs', (i) => `aof_delayed_fsync:${i}`, ['slow-syncs']],
@@ -154,11 +164,6 @@ test.each([1, 2, 7])('a member that has restarted %i readings ago gets no findin
   expect(problemLines(new Watch([...earlier, ...readings.slice(-count)]))).toEqual([
     expect.stringMatching(/^not-examined .* has restarted/),
   ]);
-});
-
-test('an earlier release, which does not list its errors, is not called well', () => {
-  const readings = lightLoad((i) => `total_error_replies:${900 * i}`);
-  expect(codesOf(readings.map((reading) => ({ ...reading, host: undefined })))).toEqual(['not-examined']);
 });
 
 test('a MONITOR that ends during the watch is named', () => {

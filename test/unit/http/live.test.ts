@@ -22,6 +22,12 @@ test('rates are those since the reading before, and redirects are no errors', ()
   });
 });
 
+test('the hit rate without misses is exactly 100%', () => {
+  const hitPercents = Array.from({ length: 200 }, (_, hits) =>
+    snapshotOf(reading(1003, `keyspace_hits:${hits + 1}`), reading(0)).point.hitPercent);
+  expect(new Set(hitPercents)).toEqual(new Set([100]));
+});
+
 test('the history keeps an hour, also over a reset of the counters', () => {
   const history = new History();
   for (let i = 0; i <= 1000; i++) history.record(`total_commands_processed:${50 * (i > 900 ? i - 900 : i)}`, 5000 * i);
@@ -63,6 +69,7 @@ test('all viewers share what is asked, each gets the history once, and without o
   const replies: Record<string, unknown> = { INFO: Buffer.from('role:master'), ACL: Buffer.from('OK') };
   const activity = { atHand: () => asked.push('hot keys'), visibleTo: () => [{}] };
   const host = {
+    access: { find: () => undefined },
     activity, largeKeys: { look: () => ({ largest: [] }) }, history: { points: [] }, events: { recent: [] }, changes: { recent: [] }, door: { loading: false },
     config: { values: { group: [], dir: '.', dbfilename: 'none.rdb' } }, clock: { now: () => Date.now(), uptimeMs: () => performance.now() },
     ask: async (...commands: string[][]) => {

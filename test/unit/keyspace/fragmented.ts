@@ -28,6 +28,13 @@ export const forms = {
     `JSON.SET ${key}:${i - (i % 15)} $.f${i} '"${text(i, i % 20)}"'`,
     `JSON.ARRAPPEND ${key}:${i - (i % 15)} $.list '{"a":"${text(i, 100)}"}'`,
   ],
+  'time series': (key, i) => [
+    `TS.ADD ${key} ${i} ${Math.sin(i)} CHUNK_SIZE 48`,
+    ...(i % 10 === 0 ? [`TS.CREATE ${key}:${i}`, `TS.CREATERULE ${key} ${key}:${i} AGGREGATION sum 100`] : []),
+  ],
+  'vector sets': (key, i) => [
+    `VADD ${key} REDUCE 2 VALUES 3 ${Math.sin(i)} ${Math.cos(3 * i)} 1 e${i} EF 10 SETATTR '{"n":${i}}' M 4`,
+  ],
 } satisfies Record<string, Form>;
 
 export function contentOf(bench: CommandBench): DatasetEntry[] {

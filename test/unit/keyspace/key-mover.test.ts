@@ -80,6 +80,33 @@ test('a field that expires stays where it is if its tree cannot grow', () => {
   bench.checkAndFlush();
 });
 
+test.each<[string, (i: number) => string[], (i: number) => string, string]>([
+  [
+    'time series',
+    (i) => [`TS.ADD s${i} 1 ${i} LABELS own ${i} kind k`, `TS.ADD s${i} 2 0.1`],
+    (i) => `DEL s${i}`,
+    'TS.MRANGE - + WITHLABELS FILTER kind=k',
+  ],
+  [
+    'a vector set',
+    (i) => [`VADD v VALUES 2 ${Math.sin(i)} ${Math.cos(i)} e${i} EF 8 SETATTR '{"a":"${'x'.repeat(200)}"}' M 4`],
+    (i) => `VREM v e${i}`,
+    'VSIM v VALUES 2 1 1 WITHSCORES WITHATTRIBS COUNT 50',
+  ],
+])('one pass packs what is left of %s', (_, add, remove, query) => {
+  const bench = new CommandBench({ shards: 1 });
+  const { arena } = bench.keyspaces[0]!;
+  for (let i = 0; i < 5000; i++) mustRun(bench, add(i));
+  for (let i = 0; i < 5000; i++) if (i % 10 > 0) mustRun(bench, [remove(i)]);
+  const [reply, { fragmentedBytes }] = [bench.run(query), arena];
+  expect([reply.length > 10_000, fragmentedBytes > arena.usedBytes]).toEqual([true, true]);
+  pass(bench, new BlockMover(arena));
+  expect(arena.fragmentedBytes).toBeLessThan(fragmentedBytes / 5);
+  pass(bench, new EagerMover(arena));
+  expect(bench.run(query)).toBe(reply);
+  bench.checkAndFlush();
+});
+
 test.each(halfOf([[500, 10_000], [3000, 3000], [36_000, 500], [70_000, 300]], 1))('one pass packs strings of %d bytes', (valueBytes, count) => {
   const bench = new CommandBench({ maxBytes: 2 ** 28 });
   const { arena } = bench.keyspaces[0]!;

@@ -1,6 +1,6 @@
 /**
  * What small values take, in used_memory. A user's data that fits `maxmemory` has to fit after an upgrade too: a size
- * that grows needs a step in docs/upgrades.md and a warning in cli/cluster/upgrade-room.ts.
+ * that grows needs a step in docs/upgrade-steps.md.
  */
 import { expect, test } from 'vitest';
 import { CommandBench } from '../commands/command-bench.ts';

@@ -39,6 +39,7 @@ test('gives back free pages only, however blocks come and go in between, and eac
       const returned = returns === 0 ? 0 : arena.returnFree(returns, zero);
       expect(returned).toBeLessThanOrEqual(returns);
       expect(arena.heldFreePages).toBe(before - returned);
+      if (returns === 1) arena.eachUnusedEnd(zero);
       arena.check();
     }
     live.forEach(free);

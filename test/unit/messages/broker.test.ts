@@ -120,3 +120,16 @@ describe('leaving and joining again costs no more than a first time', () => {
     expect([publish('news'), stays.told.length, leaves.told.length]).toEqual([17_000, 1, 0]);
   });
 });
+
+it('hands a large message whole to channels and patterns of both protocols', () => {
+  const [two, three] = [new Client(2), new Client(3)];
+  const text = 'x'.repeat(2 ** 20);
+  broker.subscribe(two, channel, 'news');
+  broker.subscribe(three, pattern, 'n?w*');
+  broker.publish(new Message().to(Buffer.from('news')).of(Buffer.from(`-${text}-`), 1, text.length));
+  const end = `$4\r\nnews\r\n$${text.length}\r\nTEXT\r\n`;
+  expect([two, three].map(({ told }) => told.join('').replace(text, 'TEXT'))).toEqual([
+    `*3\r\n$7\r\nmessage\r\n${end}`,
+    `>4\r\n$8\r\npmessage\r\n$4\r\nn?w*\r\n${end}`,
+  ]);
+});

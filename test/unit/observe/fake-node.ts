@@ -30,7 +30,10 @@ export class FakeNode implements InfoSource {
   readonly shards: FakeShard[] = Array.from({ length: 2 }, () => ({ keys: [0, 0], volatile: [0, 0], entryBytes: 0, indexBytes: 128, freeBytes: 0 }));
   readonly stats = ShardStats.create(commandNames.length);
   readonly pool = {
-    control: { scripts: { count: 0, usedBytes: 0, evictedCount: 0, functions: { libraries: [], functionCount: 0, usedBytes: 0 } } },
+    control: {
+      scripts: { count: 0, usedBytes: 0, evictedCount: 0, functions: { libraries: [], functionCount: 0, usedBytes: 0 } },
+      memory: { process: { roomBytes: [0] } },
+    },
     keyspaces: this.shards.map(keysOf),
     stats: this.shards.map(() => ShardStats.create(commandNames.length, 2)),
     links: this.shards.map(() => ({

@@ -1,4 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { dropSpareMemory } from '../../../src/base/spare-memory.ts';
+import { memoryReturn, residentBytesOf } from '../../../src/base/system-memory.ts';
 import { encodeRequest } from '../../../src/protocol/encode-request.ts';
 import { ReceivedStream, TooLongError } from '../../../src/replication/received-stream.ts';
 
@@ -58,3 +60,20 @@ describe('a received stream', () => {
     expect(() => stream.next()).toThrow("it sends what is no command: ERR Protocol error: expected '$', got '+'");
   });
 });
+
+it.runIf(memoryReturn() !== undefined).each([6, 20])(
+  'frees a piece of %i MB at rest, and keeps what has begun',
+  (mb) => {
+    const stream = new ReceivedStream();
+    stream.push(encodeRequest('SET', 'key', Buffer.alloc(mb * 2 ** 20, 1)));
+    stream.push(set, 0, 10);
+    const { bytes, memory } = stream.next()!;
+    dropSpareMemory();
+    expect(bytes.includes(0)).toBe(false);
+    stream.rest();
+    dropSpareMemory();
+    expect(residentBytesOf([memory])).toBeLessThan(2 ** 20);
+    stream.push(set, 10);
+    expect(Buffer.from(stream.next()!.bytes)).toEqual(set);
+  },
+);

@@ -49,7 +49,7 @@ function openThread(bench: CommandBench, isOnDoor: boolean) {
   return { evaluate, handover, log, scripts };
 }
 
-test('a script in use is compiled once, however many others are evicted', () => {
+test('a script in use stays compiled from its second call on, however many others are evicted', () => {
   const bench = new CommandBench();
   const { evaluate } = openThread(bench, false);
   const compile = vi.spyOn(ScriptEngine.prototype, 'compile');
@@ -59,7 +59,7 @@ test('a script in use is compiled once, however many others are evicted', () => 
     for (let n = 0; n < 100; n++) evaluate(`return ${round * 100 + n}`);
   }
   expect(bench.control.scripts.evictedCount).toBe(sized(500, 1000));
-  expect(compile.mock.calls.filter(([, text]) => text === 'return "busy"')).toHaveLength(1);
+  expect(compile.mock.calls.filter(([, text]) => text === 'return "busy"')).toHaveLength(2);
 });
 
 test('a further door compiles the scripts that doors run ahead of their calls, and no others', () => {

@@ -8,6 +8,7 @@ test('a client at its output limit is counted and logged once', () => {
   const events: string[] = [];
   const limits = new ClientLimits({
     config: { values: { timeout: 0, 'client-output-buffer-limit': { normal: { hardBytes: 100, softBytes: 0, softSeconds: 0 } } } },
+    pool: { control: { memory: { process: { limitBytes: 0 } } } },
     stats: { add: () => events.push('counted') },
     logger: { warning: () => events.push('logged') },
     door: { sessions: [session], closeNow: () => Object.assign(session.connection, { isClosed: true }) },

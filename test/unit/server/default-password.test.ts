@@ -39,11 +39,13 @@ test('a start warns of a second password that a line replaces', () => {
   expect(serverWith('requirepass own\nrequirepass-second two').warnings).toEqual([]);
 });
 
-test('a second password without a first is a warning, at the start and later', async () => {
+test('a second password without a first is refused, at the start and later', async () => {
   const server = serverWith('requirepass own\nrequirepass-second two');
-  await setDirectives(server.config, [['requirepass', '']]);
-  await setDirectives(server.config, [['timeout', '1']]);
-  for (const { warnings } of [server, serverWith('requirepass-second two')]) expect(warnings).toEqual([expect.stringContaining('Clients need no password')]);
+  await expect(setDirectives(server.config, [['requirepass', '']])).rejects.toThrow('would let everybody in');
+  expect(accepted(server)).toEqual(['own', 'two']);
+  await setDirectives(server.config, [['requirepass', ''], ['requirepass-second', '']]);
+  expect(server.access.needsPassword).toBe(false);
+  expect(() => serverWith('requirepass-second two')).toThrow('would let everybody in');
 });
 
 test('a refused CONFIG SET leaves the password alone', async () => {
@@ -54,7 +56,7 @@ test('a refused CONFIG SET leaves the password alone', async () => {
 });
 
 test.each(['', ' +unknown'])("a member is never open while it takes a group's hash in the place of requirepass (further rules: %j)", async (rules) => {
-  const [member, settings] = [serverWith('requirepass old'), withOwnPassword('requirepass-second two').settings.current()];
+  const [member, settings] = [serverWith('requirepass old'), withOwnPassword('user default on >own\nrequirepass-second two').settings.current()];
   const wasClosed: boolean[] = [];
   member.config.onChange(['requirepass', 'requirepass-second'], () => void wasClosed.push(member.access.needsPassword));
   await member.settings.apply({ ...settings, users: settings.users.map((line) => line + rules) });

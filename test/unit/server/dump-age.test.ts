@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import type { Logger } from '../../../src/base/logger.ts';
 import { noteVerdict, noteWrittenMs } from '../../../src/server/persistence/dump-age.ts';
 import { reportIgnoredDump } from '../../../src/server/persistence/ignored-dump.ts';
-import { reportIgnoredLogs } from '../../../src/server/persistence/unloaded-files.ts';
+import { moveOutdatedLogs, refuseNewerLogs } from '../../../src/server/persistence/unloaded-files.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
 
 const secondOf = (day: number): number => 1_700_000_000 + day * 86_400;
@@ -50,8 +50,15 @@ class Directory {
   }
 
   async areLogsNewer(): Promise<boolean> {
-    const files = { root: this.root, dumpPath: this.dumpPath, appendFilename: 'appendonly.aof' };
-    return (await reportIgnoredLogs(this.#logger, files)) !== undefined;
+    return /start it with appendonly yes/.test(await refuseNewerLogs(this.#files).then(() => '', String));
+  }
+
+  moveOutdated(): Promise<boolean> {
+    return moveOutdatedLogs(this.#logger, this.#files);
+  }
+
+  get #files() {
+    return { root: this.root, dumpPath: this.dumpPath, appendFilename: 'appendonly.aof' };
   }
 }
 
@@ -69,11 +76,7 @@ describe.each(['first', 'last'])('after a copy in which the snapshot comes %s', 
     files.copy(order);
     expect(await files.isDumpNewer()).toBe(false);
     await noteWrittenMs(files.root, secondOf(12) * 1000);
-    expect([await files.isDumpNewer(), files.warnings, await files.areLogsNewer()]).toEqual([
-      false,
-      [expect.stringContaining('with appendonly no')],
-      true,
-    ]);
+    expect([await files.isDumpNewer(), files.warnings, await files.areLogsNewer()]).toEqual([false, [], true]);
   });
 
   test('one that was found newer stays so when the files have been written again', async () => {
@@ -105,4 +108,27 @@ test('files that Redis has gone on to write are newer again', async () => {
   appendFileSync(files.logs[1]!, 'more');
   setDay(files.logs[1]!, 6);
   expect(await files.areLogsNewer()).toBe(true);
+});
+
+describe('a member whose AOF is on by default', () => {
+  test.each([
+    ['tessera', 3],
+    ['tessera', 5],
+    ['redis', 3],
+    ['redis', 5],
+  ] as const)('moves files of %s away only if a snapshot of day %d is newer', async (writer, day) => {
+    const files = new Directory(writer, day);
+    expect(await files.moveOutdated()).toBe(day > 4);
+    expect(globSync('appendonlydir*', { cwd: files.dir })).toEqual([
+      day > 4 ? `appendonlydir.outdated-${secondOf(day)}` : 'appendonlydir',
+    ]);
+  });
+
+  test('keeps its files after a crash, and does not guess if that came before the note of a snapshot', async () => {
+    const files = new Directory('tessera', 3);
+    await noteWrittenMs(files.root, secondOf(2) * 1000);
+    await expect(files.moveOutdated()).rejects.toThrow('may have the newer data');
+    await noteVerdict(files.root, files.dumpPath, 'covered');
+    expect(await files.moveOutdated()).toBe(false);
+  });
 });

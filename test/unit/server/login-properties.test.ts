@@ -48,8 +48,13 @@ class World {
     return this.hosts.filter(({ server }) => this.group?.stopped.has(server) !== true);
   }
 
+  /** Leaves out a member that demands its own password at its own port, in a group that has none. */
+  get agreeing(): PlayedHost[] {
+    return this.running.filter(({ server }) => this.group === undefined || !server.settings.lacksPassword);
+  }
+
   get accepted(): string[] {
-    return acceptedBy(this.running[0]!.server, this.logins);
+    return acceptedBy((this.agreeing[0] ?? this.running[0]!).server, this.logins);
   }
 
   pick<T>(choices: readonly T[]): T {
@@ -239,7 +244,7 @@ async function playStep(world: World, step: Step, host: PlayedHost): Promise<voi
   const isRequested = (await step(world, host)) === 'requested';
   await world.settle();
   const after = world.accepted;
-  for (const each of world.running) expect(acceptedBy(each.server, world.logins), 'property 1').toEqual(after);
+  for (const each of world.agreeing) expect(acceptedBy(each.server, world.logins), 'property 1').toEqual(after);
   const exposure = exposureBetween(before, after);
   if (!isRequested) assert.isUndefined(exposure, 'property 4');
   if (exposure && server === host.server) assert.include(server.warnings.join(), `let ${exposure} in`, 'property 4');

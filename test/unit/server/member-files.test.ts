@@ -3,7 +3,9 @@ import { execFileSync, spawn } from 'node:child_process';
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { findOption, groupWideNames } from '../../../src/config/options.ts';
 import { digestsOf, hashesOf } from '../../../src/server/settings/items.ts';
+import { halfOf } from '../../support/long-run.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
 import { PlayedSettings, serverWith } from './played-settings.ts';
 
@@ -15,17 +17,18 @@ function fileWith(text: string) {
   return path;
 }
 
-test('a change counts once, with the first member that has it, and so does its rollback', async () => {
-  const group = await PlayedSettings.with('timeout 1');
-  await group.start(2, 'timeout 2');
-  await group.start(1, 'timeout 1');
-  expect([group.get('timeout'), await group.diff(1), await group.diff(2)]).toEqual(['2', ['apply timeout'], []]);
-  await group.start(2, 'timeout 1');
-  expect(group.get('timeout')).toBe('1');
-  await group.start(2, 'timeout 2');
-  await group.set({ timeout: '3' });
-  await group.roll('timeout 2');
-  expect(group.get('timeout')).toBe('3');
+test('a harmless change counts once, with the first member that has it, and so does its rollback', async () => {
+  const group = await PlayedSettings.with('lfu-log-factor 1');
+  await group.start(2, 'lfu-log-factor 2');
+  await group.start(1, 'lfu-log-factor 1');
+  expect([group.get('lfu-log-factor'), await group.diff(1), await group.diff(2)])
+    .toEqual(['2', ['apply lfu-log-factor'], []]);
+  await group.start(2, 'lfu-log-factor 1');
+  expect(group.get('lfu-log-factor')).toBe('1');
+  await group.start(2, 'lfu-log-factor 2');
+  await group.set({ 'lfu-log-factor': '3' });
+  await group.roll('lfu-log-factor 2');
+  expect(group.get('lfu-log-factor')).toBe('3');
 });
 
 test('what is removed from the files goes, and what commands have made stays until it is pruned', async () => {
@@ -107,14 +110,14 @@ test('diff shows that a user needs no password, but no password that is that wor
   expect(group.members[0]!.files.report()!.differences).toMatchObject([{ name: 'passwords default', running: 'nopass' }]);
 });
 
-test('a higher maxmemory waits for the member with the least memory, and a lower one does not', async () => {
+test('a higher maxmemory waits for the member with the least memory, and a lower one only for a majority', async () => {
   const group = await PlayedSettings.with('maxmemory 75');
   for (const i of [2, 1, 0]) {
     expect(group.get('maxmemory')).toBe('75');
     await group.start(i, 'maxmemory 300', undefined, { memoryBytes: 400 });
   }
   expect(group.get('maxmemory')).toBe('300');
-  await group.start(2, 'maxmemory 75', undefined, { memoryBytes: 800 });
+  for (const i of [2, 1]) await group.start(i, 'maxmemory 75', undefined, { memoryBytes: 800 });
   expect(group.get('maxmemory')).toBe('75');
 });
 
@@ -126,6 +129,7 @@ test("a user's password follows its files, in a group and outside, also while an
   await group.roll(text);
   expect(group.members[0]!.warnings).toEqual([
     'The password in the line of user app has no effect, since user-password-file overrides it',
+    expect.stringContaining('role r is held back'),
     expect.stringMatching(/has not taken .* user app: Error in the rule 'role=r'/),
   ]);
   expect(group.accepts('app', 'old', 'unused')).toEqual(['old']);
@@ -140,22 +144,20 @@ test("a user's password follows its files, in a group and outside, also while an
   expect(() => serverWith(text)).toThrow(`user-password-file ${first} cannot be used`);
 });
 
-test('an upgrade keeps what runs, and under an earlier primary only the password changes', async () => {
+test('stored settings without a record of the files stay, and get the users with password files', async () => {
   const group = await PlayedSettings.with('requirepass old\ntimeout 1');
   await group.set({ timeout: '2' });
-  Object.assign(group, { hasEarlierPrimary: true, stored: { ...group.stored, declared: undefined } });
+  group.stored = { ...group.stored!, declared: undefined };
   const rest = `timeout 1\nrole r +get\nuser app on role=r\nuser-password-file app ${fileWith('pw')}`;
   await group.roll(`requirepass old\n${rest}`, makeTempDir);
-  await group.roll(`requirepass new\ngroup-name shop\n${rest}`);
-  expect([group.get('requirepass'), group.get('group-name')]).toEqual(['new', 'mymaster']);
-  group.hasEarlierPrimary = false;
   await group.passSeconds(2);
   expect([await group.diff(), group.accepts('app', 'pw')]).toEqual([['apply timeout'], ['pw']]);
 });
 
-test('a file that is two changes behind brings no password back, and a rollback of all files does', async () => {
+test('files that are a change behind bring no password back, and a rollback of all files does', async () => {
   const group = await PlayedSettings.with('requirepass one');
-  for (const word of ['two', 'three']) await group.start(0, `requirepass ${word}`);
+  for (const word of ['two', 'three']) for (const i of [0, 2]) await group.start(i, `requirepass ${word}`);
+  await group.start(2, 'requirepass two');
   const { warnings, files } = await group.start(1, 'requirepass two');
   expect(group.accepts('default', 'one', 'two', 'three')).toEqual(['three']);
   expect(warnings).toEqual([expect.stringContaining('requirepass is held back, since it would bring a retired')]);
@@ -174,15 +176,16 @@ test('an empty aclfile deletes no user, and holds up no rotation', async () => {
   expect([group.accepts('app', 'pw'), group.accepts('default', 'old', 'new')]).toEqual([['pw'], ['new']]);
 });
 
-test('a new group whose first primary has an empty aclfile gets the users of another member', async () => {
+test('a new group whose first primary has an empty aclfile gets the users of the other members', async () => {
   const group = new PlayedSettings();
   for (const i of [0, 1, 2]) await group.start(i, `aclfile ${fileWith(i === 0 ? '' : 'user default on >pw')}`);
   expect(group.accepts('default', 'pw', 'any')).toEqual(['pw']);
 });
 
-test('the primary refuses a lockout that a member of an earlier release sends', async () => {
+test('the primary refuses a lockout that a member with older settings sends', async () => {
   const group = await PlayedSettings.with('user default off\nuser admin on >pw');
-  const declaration = JSON.stringify({ mode: 'changed', names: ['user admin', 'passwords admin'], files: {} });
+  const names = ['user admin', 'passwords admin'];
+  const declaration = JSON.stringify({ mode: 'changed', names, files: {}, hasAclFile: false, unanimous: [] });
   expect(await group.members[0]!.files.take(undefined, declaration)).toContain('it would let nobody in');
   expect(group.accepts('admin', 'pw')).toEqual(['pw']);
 });
@@ -198,9 +201,137 @@ test("an upgrade keeps the password of an aclfile's line that a password file no
     .toEqual([['lined'], ['apply passwords default']]);
 });
 
-test("a rotation that a member of an earlier release brings wins over its aclfile's line", async () => {
-  const group = await PlayedSettings.with('requirepass old');
-  const files = { requirepass: 'new', 'passwords default': hashesOf(['old']) };
-  await group.members[0]!.files.take(anybody, JSON.stringify({ mode: 'changed', names: ['requirepass'], files }));
-  expect(group.accepts('default', 'old', 'new')).toEqual(['new']);
+const right = 'maxmemory 4gb\nrequirepass pw\nrole r +get\nuser app on >pw role=r';
+
+test.each(halfOf([
+  right.replace('4gb', '4mb'), right.replace('4gb', '40gb'), right.replace('maxmemory 4gb', ''),
+  right.replace('pass pw', 'pass typo'), right.replace('>pw', '>typo'), right.replace('on >', 'off >'),
+  right.replace('+get', '+@all'), right.replace(/user app.*/, ''), `${right}\nuser guest on >guest +@all`,
+  ...[
+    'maxmemory-policy allkeys-lru', 'database-maxmemory 0 1mb allkeys-lru', 'archive-retention 1h', 'timeout 1',
+    'ts-retention-policy 1', 'min-sync-replicas 3', 'commands-per-second-per-user 1', 'group-name other',
+    'requirepass-second guest',
+  ].map((line) => `${right}\n${line}`),
+]))('%j waits while one member has it, and takes effect with a second', async (changed) => {
+  const group = await PlayedSettings.with(right);
+  const { users, directives } = group.stored!;
+  const { warnings } = await group.start(1, changed);
+  await group.passSeconds(2);
+  expect(group.stored).toMatchObject({ users, directives });
+  expect(warnings).toEqual([expect.stringContaining("no majority of the members' files has it")]);
+  const differ = async () => await Promise.all([0, 1, 2].map(async (i) => (await group.diff(i)).length > 0));
+  expect(await differ()).toEqual([false, true, false]);
+  await group.start(2, changed);
+  expect(await differ()).toEqual([true, false, false]);
+});
+
+test('the directives that one file may change are those that only tune', () => {
+  expect(groupWideNames.filter((name) => findOption(name)!.option.isHarmless).join(' '))
+    .toMatch(/^maxmemory-samples( lfu-\S+| active-expire-effort| lazyfree-\S+| active-?defrag\S*)+$/);
+});
+
+test('a majority counts for each item, and apply needs none', async () => {
+  const group = await PlayedSettings.with('maxmemory 4gb');
+  await group.start(0, 'maxmemory 4mb\ntimeout 5');
+  await group.start(1, 'maxmemory 3gb\ntimeout 5');
+  expect([group.get('maxmemory'), group.get('timeout')]).toEqual([String(4 * 2 ** 30), '5']);
+  await group.members[1]!.files.apply(anybody, false);
+  await group.passSeconds(2);
+  expect(group.get('maxmemory')).toBe(String(3 * 2 ** 30));
+});
+
+test("a new user gets neither a password nor a role from one member's file", async () => {
+  const group = await PlayedSettings.with('');
+  await group.start(0, 'role r +@all\nuser a on >pw role=r\nuser b on >typo +get');
+  await group.start(1, 'role r +get\nuser a on >pw role=r\nuser b on >pw +get');
+  expect(['role r', 'user a', 'user b'].map((name) => group.get(name))).toEqual([undefined, undefined, undefined]);
+});
+
+test('a witness with a short file is no second vote for a removal', async () => {
+  const group = new PlayedSettings();
+  for (const i of [0, 1, 2]) await group.start(i, i === 2 ? 'witness yes' : 'user app on >pw');
+  await group.start(1, '');
+  expect(group.accepts('app', 'pw')).toEqual(['pw']);
+  await group.start(0, '');
+  expect(group.accepts('app', 'pw')).toEqual([]);
+});
+
+test("one member's password file changes no login", async () => {
+  const [group, paths] = [new PlayedSettings(), [0, 1, 2].map(() => fileWith('old'))];
+  for (const i of [0, 1, 2]) await group.start(i, `requirepass-file ${paths[i]}`);
+  for (const [i, accepted] of ['old', 'new'].entries()) {
+    writeFileSync(paths[i]!, 'new');
+    await group.passSeconds(3);
+    expect(group.accepts('default', 'old', 'new')).toEqual([accepted]);
+  }
+});
+
+test('a member with a password closes only its own port of an open group, until a second has it', async () => {
+  const group = await PlayedSettings.with('');
+  for (const i of [0, 1]) {
+    expect(group.accepts('default', 'any')).toEqual(['any']);
+    const member = serverWith('requirepass pw', group.members[i]!.dir);
+    member.settings.insistOnPassword();
+    await group.join(i, member);
+    await group.passSeconds(2);
+    expect([member.access.needsPassword, (await group.diff(i)).includes('apply requirepass')]).toEqual([true, i === 0]);
+  }
+  expect(group.accepts('default', 'any', 'pw')).toEqual(['pw']);
+});
+
+/** An open group whose primary alone was started with a password. */
+async function groupWithClosedPrimary() {
+  const group = await PlayedSettings.with('');
+  const primary = serverWith('requirepass pw', group.members[0]!.dir);
+  primary.settings.insistOnPassword();
+  await group.join(0, primary);
+  return { group, primary };
+}
+
+test("a primary's own password gets into no change of other settings, and into no backup", async () => {
+  const { group, primary } = await groupWithClosedPrimary();
+  const before = group.stored;
+  await group.set({});
+  await expect(group.set({ timeout: 'never' })).rejects.toThrow('timeout');
+  expect(group.stored).toBe(before);
+  await group.set({ timeout: '7', 'user app': 'on', 'passwords app': hashesOf(['pw']) });
+  await group.set({ 'requirepass-second': 'second' });
+  expect([group.get('timeout'), group.get('requirepass'), group.accepts('app', 'any', 'pw')]).toEqual(['7', '', ['pw']]);
+  expect(group.accepts('default', 'any')).toEqual(['any']);
+  expect([...primary.access.defaultUser.passwords].map((digest) => `#${digest}`)).toEqual([hashesOf(['pw'])]);
+  expect(primary.backup.text()).toContain('user default on nopass');
+});
+
+test.each([
+  [{ requirepass: 'pw' }, 'pw'],
+  [{ requirepass: 'other' }, 'other'],
+  [{ 'passwords default': hashesOf(['pw']) }, 'pw'],
+])('%j closes the group of a primary that has its own password', async (change, password) => {
+  const { group, primary } = await groupWithClosedPrimary();
+  await group.set(change);
+  expect(group.accepts('default', 'any', 'pw', 'other')).toEqual([password]);
+  expect(primary.access.lines()).toEqual(group.members[2]!.access.lines());
+});
+
+test("a primary that cannot take a directive of the group does not hand its own value on", async () => {
+  const group = await PlayedSettings.with('timeout 5');
+  group.stored = { ...group.stored!, directives: { ...group.stored!.directives, timeout: 'of a later release' } };
+  await group.members[0]!.settings.apply(group.stored);
+  await group.set({ maxmemory: '400' });
+  expect(group.stored.directives).toMatchObject({ maxmemory: '400', timeout: 'of a later release' });
+});
+
+test.each([[false, '400'], [true, '4']])("a majority corrects a new group's first primary (keys: %s)", async (hasKeys, limit) => {
+  const group = new PlayedSettings();
+  await group.start(0, 'maxmemory 4\ntimeout 5', undefined, { hasKeys });
+  for (const i of [1, 2]) await group.start(i, 'maxmemory 400');
+  expect([group.get('maxmemory'), group.get('timeout')]).toEqual([limit, '5']);
+});
+
+test.each(['', 'user app on >pw', 'user default on nopass ~* &* +@all'])('the aclfile %j leaves requirepass in force', (text) => {
+  const { access } = serverWith(`requirepass pw\naclfile ${fileWith(text)}`);
+  const accepted = () => ['any', 'pw'].filter((word) => access.defaultUser.accepts(Buffer.from(word)));
+  expect(accepted()).toEqual(['pw']);
+  expect(access.load(undefined, access.resolveFile(Buffer.from(text)))).toBeUndefined();
+  expect(accepted()).toEqual(['pw']);
 });

@@ -45,7 +45,6 @@ export class PlayedSettings {
   readonly members: PlayedServer[] = [];
   readonly stopped = new Set<PlayedServer>();
   stored: Settings | undefined;
-  hasEarlierPrimary = false;
 
   static async with(text: string) {
     const group = new PlayedSettings();
@@ -73,13 +72,12 @@ export class PlayedSettings {
     this.members[i] = member;
     await member.settings.apply(this.stored ??= member.settings.current());
     member.settings.confirm();
-    const primary = () => (this.hasEarlierPrimary ? {} as Status : undefined);
     member.node = {
       key: 'key', view: () => ({ primary: {} }),
       changeSettings: (_by: unknown, _words: unknown, execute: () => Promise<void>) => this.#change(i, execute),
       changeBeforeServing: (execute: () => Promise<void>) => this.#change(i, execute).then(() => true),
       peers: new PeerFiles({
-        members: ['0', '1', '2'], get primary() { return primary(); }, status: () => this.#statusOf(i)!, statusOf: (name) => this.#statusOf(Number(name)),
+        members: ['0', '1', '2'], status: () => this.#statusOf(i)!, statusOf: (name) => this.#statusOf(Number(name)),
       }),
     } as unknown as GroupNode;
   }
@@ -109,8 +107,7 @@ export class PlayedSettings {
   }
 
   async #change(i: number, execute: () => Promise<unknown>) {
-    await execute();
-    this.stored = this.members[i]!.settings.current(this.stored);
+    this.stored = await this.members[i]!.settings.after(this.stored!, execute);
     for (const { settings } of this.running) {
       await settings.apply(this.stored);
       settings.confirm();
@@ -121,7 +118,7 @@ export class PlayedSettings {
     const member = this.members[i];
     return member === undefined || this.stopped.has(member) ? undefined : {
       name: String(i), role: i === 0 ? 'leading' : 'follower', copyId: 'copy', memoryBytes: 100, filesDigest: member.files.digest,
-      appliedSettings: member.settings.applied, ...member.told,
+      appliedSettings: member.settings.applied, proposals: member.files.proposalIds, ...member.told,
     } as Status;
   }
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { awakeShare } from '../../../src/server/doors/door-load.ts';
-import { type Load, restMs, ThreadRule } from '../../../src/server/threads/thread-rule.ts';
+import { type Load, ThreadRule } from '../../../src/server/threads/thread-rule.ts';
 import recorded from './recorded-loads.json' with { type: 'json' };
 
 /** Plays a load, in cores for each tenth of a second, on doors that share it evenly. Returns their number after each sample. */
@@ -19,7 +19,10 @@ function play(loads: readonly number[], cores = 16, serialShareAt: (i: number) =
 const seconds = (count: number, load: number): number[] => Array<number>(count * 10).fill(load);
 const changes = (counts: readonly number[]): number[] => counts.filter((count, i) => count !== (counts[i - 1] ?? 1));
 const decide = (load: Partial<Load>, rule = new ThreadRule(16, 16, 16)) =>
-  rule.decide({ doors: [0], workers: [0, 0], stuckCount: 0, usedBytes: 0, freeCores: () => 8, ...load });
+  rule.decide({
+    doors: [0], workers: [0], stuckCount: 0, longStuckCount: 0, usedCores: 0, waitingCount: 0, usedBytes: 0,
+    freeCores: () => 8, ...load,
+  });
 
 test('doors double while they are busy, and give their clients up 15 seconds after the load', () => {
   const counts = play([...seconds(5, 0.05), ...seconds(10, 14), ...seconds(20, 0.05)]);
@@ -72,16 +75,11 @@ test.each([
   expect(awakeShare({ elapsedMs: 100, cpuMs, awakeMs, lockWaitMs })).toBe(expected);
 });
 
-function lastSecondWithFive(stuckCount: number): number {
+test('a worker ends 15 seconds after the last slow command', () => {
   const rule = new ThreadRule(16, 16, 16);
-  const workers = [0, 0, 0, 0, 0];
-  let samples = 0;
-  while (decide({ workers, stuckCount: samples++ === 0 ? stuckCount : 0 }, rule).workers === 5);
-  return Math.round(samples / 10);
-}
-
-test('workers that were needed stay for a long rest, and those that were not for 15 seconds', () => {
-  expect([lastSecondWithFive(2), lastSecondWithFive(0)]).toEqual([restMs / 1000, 15]);
+  const slow = { stuckCount: 1, usedCores: 1 };
+  const counts = seconds(30, 0).map((_, i) => decide({ workers: [0, 0], ...(i <= 50 && slow) }, rule).workers);
+  expect(counts.indexOf(1)).toBe(200);
 });
 
 test('a burst every ten seconds keeps its doors', () => {
@@ -103,14 +101,35 @@ test('clients move from the busiest door to the least busy, and not again at onc
   expect(moves.slice(0, 7).flat()).toEqual([{ from: 1, to: 2, share: 0.5 }]);
 });
 
-test('workers start for those that are stuck, for doors and for data', () => {
-  expect([{}, { stuckCount: 1 }, { stuckCount: 2 }, { doors: [0, 0, 0, 0] }, { usedBytes: 2 ** 30 }, { usedBytes: 2 ** 40 }].map((load) => decide(load).workers))
-    .toEqual([2, 3, 5, 4, 4, 16]);
-  expect(decide({ workers: [1], stuckCount: 1 }, new ThreadRule(1, 1, 16)).workers).toBe(1);
+test('a node begins with one worker, however many doors and how much data it has', () => {
+  expect([{}, { doors: [0, 0, 0, 0] }, { usedBytes: 2 ** 40 }].map((load) => decide(load).workers)).toEqual([1, 1, 1]);
 });
 
-test('data alone calls for no more workers than there are cores', () => {
-  const load = { workers: [0, 0], usedBytes: 2 ** 31 };
-  expect([1, 4, 16].map((cores) => decide(load, new ThreadRule(16, 16, cores)).workers)).toEqual([2, 4, 8]);
-  expect(decide({ ...load, stuckCount: 2 }, new ThreadRule(16, 16, 2)).workers).toBe(5);
+test.each([
+  ['one worker at a slow command', { workers: [1], stuckCount: 1, usedCores: 1 }, 2],
+  ['one of two', { workers: [1, 0], stuckCount: 1, usedCores: 1, waitingCount: 5 }, 2],
+  ['both, while no shard waits', { workers: [1, 1], stuckCount: 2, usedCores: 2 }, 3],
+  ['both, while many wait', { workers: [1, 1], stuckCount: 2, usedCores: 2, waitingCount: 9 }, 4],
+  ['both, which a busy host has held up', { workers: [1, 1], stuckCount: 2, usedCores: 0.2, waitingCount: 9 }, 2],
+  ['a slow command on such a host', { workers: [1], stuckCount: 1, longStuckCount: 1, usedCores: 0.2 }, 2],
+])('the number of workers with %s', (_, load, count) => {
+  expect(decide(load).workers).toBe(count);
+  expect(decide({ ...load, workers: [1] }, new ThreadRule(1, 1, 16)).workers).toBe(1);
+});
+
+/** Returns how many workers run after ten seconds in which all are busy. */
+function busyWorkers(load: Partial<Load>, cores = 16): number {
+  const rule = new ThreadRule(16, 16, cores);
+  const next = (count: number): number => decide({ ...load, workers: Array<number>(count).fill(1) }, rule).workers;
+  return seconds(10, 0).reduce(next, 1);
+}
+
+test('background work gets a worker for each door, or for each 256 MB up to the number of cores', () => {
+  const loads = [{ usedBytes: 2 ** 27 }, { doors: [0, 0, 0] }, { usedBytes: 2 ** 30 }];
+  expect(loads.map((load) => busyWorkers(load))).toEqual([1, 3, 4]);
+  expect(busyWorkers({ usedBytes: 2 ** 40 }, 2)).toBe(2);
+});
+
+test('commands that wait for busy workers get more of them, where cores are free', () => {
+  expect([8, 0].map((free) => busyWorkers({ waitingCount: 3, freeCores: () => free }))).toEqual([16, 1]);
 });

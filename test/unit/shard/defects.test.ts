@@ -65,7 +65,7 @@ test('a command that writes is answered with an error if it has changed nothing 
 });
 
 test('a key whose time is over is removed as a whole before a command meets a defect', () => {
-  rig.request(['SET k v PXAT 1']);
+  rig.request(['MSETEX 1 k v PXAT 1']);
   breakCommand('strlen', (call) => { call.findForRead(1); });
   rig.request(['STRLEN k', 'EXISTS k']);
   rig.drain();

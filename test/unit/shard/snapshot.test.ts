@@ -338,7 +338,7 @@ describe('a snapshot', () => {
     const key = Buffer.from('k');
     const slot = keySlot(key, 0, 1);
     const entry = rig.keyspace.find(0, slot, key, 0, 1);
-    expect(compressValue(rig.keyspace, 0, slot, entry, { usesDictionary: false })).toBe(true);
+    expect(compressValue(rig.keyspace, 0, slot, entry, { usesDictionary: false })).not.toBe(0);
     execute(rig, ['FLUSHALL']);
     expect(reading.finish()).toBe(reading.expected);
   });

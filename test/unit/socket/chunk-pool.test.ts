@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import { expect, test } from 'vitest';
+import { dropSpareMemory, dropUnusedMemory } from '../../../src/base/spare-memory.ts';
 import { type Chunk, ChunkPool } from '../../../src/socket/chunk-pool.ts';
 
 const socket = (writableLength = 0): { writableLength: number; destroyed: boolean } => ({ writableLength, destroyed: false });
@@ -62,4 +63,32 @@ test('equal replies of megabytes share one chunk, which is never written to agai
   pool.giveBack(first);
   const changed = reply(2);
   expect([equal === first, changed === first, first.bytes.at(-1)]).toEqual([true, false, 1]);
+});
+
+test('a pool drops the chunks that have not been used between two looks, and keeps the others', () => {
+  const pool = new ChunkPool();
+  const [idle, busy] = [pool.take(100_000), pool.take(100_000)];
+  pool.giveBack(idle);
+  pool.giveBack(busy);
+  for (let look = 0; look < 3; look++) {
+    dropUnusedMemory();
+    expect(pool.take(100_000)).toBe(busy);
+    busy.used = 1;
+    pool.giveBack(busy);
+  }
+  expect([pool.take(100_000) === busy, pool.take(100_000) === idle]).toEqual([true, false]);
+});
+
+test('a purge drops all free chunks, and leaves alone what a socket still needs', () => {
+  const pool = new ChunkPool();
+  const [free, written, needed] = [pool.take(100_000), pool.take(100_000), pool.take(100_000)];
+  const slow = socket(10);
+  needed.bytes.fill(7);
+  pool.giveBack(free);
+  giveBack(pool, written, slow);
+  slow.writableLength = 0;
+  giveBack(pool, needed, socket(10));
+  dropSpareMemory();
+  expect([free, written, needed].includes(pool.take(100_000))).toBe(false);
+  expect(needed.bytes.includes(0)).toBe(false);
 });

@@ -1,7 +1,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { dropUnusedMemory } from '../../../src/base/spare-memory.ts';
 import { InputBuffer } from '../../../src/socket/input-buffer.ts';
-import { dropUnusedMemory, giveSharedMemoryBack, lendSharedMemory } from '../../../src/socket/input-memory.ts';
+import { giveSharedMemoryBack, isSharedMemory, lendSharedMemory } from '../../../src/socket/input-memory.ts';
 
 const content = (buffer: InputBuffer): Buffer => Buffer.from(buffer.bytes.slice(buffer.start, buffer.end));
 
@@ -42,7 +43,7 @@ describe('InputBuffer', () => {
     const lent = buffer.bytes;
     lendSharedMemory(lent.buffer as SharedArrayBuffer);
     buffer.consume(100_000);
-    expect(buffer.isShared).toBe(restBytes > 4);
+    expect(isSharedMemory(buffer.bytes)).toBe(restBytes > 4);
     buffer.append(Buffer.alloc(50_000, 'c'), 0, 50_000, 0, Infinity);
     expect(Buffer.from(lent.slice(0, 100_000)).toString()).toBe('a'.repeat(100_000));
     expect(content(buffer).toString()).toBe('b'.repeat(restBytes) + 'c'.repeat(50_000));
@@ -59,7 +60,8 @@ describe('InputBuffer', () => {
   it('takes no shared memory again that nobody has needed for some seconds', () => {
     const memory = memoryOfLargeCommand();
     giveSharedMemoryBack(memory);
-    for (let second = 0; second < 3; second++) dropUnusedMemory();
+    dropUnusedMemory();
+    dropUnusedMemory();
     expect(memoryOfLargeCommand()).not.toBe(memory);
   });
 
@@ -79,7 +81,7 @@ describe('InputBuffer', () => {
   it('has no shared memory to give away for small commands', () => {
     const buffer = new InputBuffer();
     buffer.append(Buffer.from('GET a'), 0, 5, 0, 500);
-    expect(buffer.isShared).toBe(false);
+    expect(isSharedMemory(buffer.bytes)).toBe(false);
   });
 
   it('keeps the bytes of every connection in order through any appends and consumptions', () => {

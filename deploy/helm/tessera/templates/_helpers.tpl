@@ -89,14 +89,14 @@ securityContext:
 {{ include "tessera.quantity" .Values.resources.limits.memory }}
 {{- end }}
 
-{{/* maxmemory in MiB. The process takes 256 with one shard, 50 for each further thread, and the archive's buffer. */}}
+{{/* maxmemory in MiB. The process takes 160, 40 for each thread, and the archive's buffer. */}}
 {{- define "tessera.maxmemory" -}}
 {{- $limitMiB := include "tessera.limit" . | int }}
 {{- $bufferMiB := include "tessera.mebibytes" (get .Values.config "archive-buffer-size" | default "256mb") | int }}
 {{- $cores := int .Values.cores }}
-{{- $ownMiB := add 256 (mul 50 (sub (ternary (mul 2 $cores) $cores (ge $cores 4)) 1)) (ternary $bufferMiB 0 (ne .Values.archive.url "")) }}
-{{- if lt $limitMiB (add $ownMiB 64) }}
-{{- fail (printf "resources.limits.memory has to be at least %dMi, since with cores=%d the process itself may take %dMi" (add $ownMiB 64) $cores $ownMiB) }}
+{{- $ownMiB := add 160 (mul 40 (ternary (mul 2 $cores) $cores (ge $cores 4))) (ternary $bufferMiB 0 (ne .Values.archive.url "")) }}
+{{- if lt $limitMiB (add $ownMiB 48) }}
+{{- fail (printf "resources.limits.memory has to be at least %dMi, since with cores=%d the process itself may take %dMi" (add $ownMiB 48) $cores $ownMiB) }}
 {{- end }}
 {{- div (mul (sub $limitMiB $ownMiB) .Values.maxmemoryPercent) 100 }}
 {{- end }}

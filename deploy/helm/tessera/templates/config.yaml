@@ -62,6 +62,10 @@ data: {{ toJson .data }}
     group-present-as-primary {{ ternary "yes" "no" (dig "presentAsPrimary" true $values.group) }}
     {{- else if eq $values.mode "cluster" }}
     cluster-enabled yes
+    {{- if not $values.tls.existingSecret }}
+    # The NetworkPolicy guards the bus.
+    cluster-bus-port-protected-mode no
+    {{- end }}
     cluster-seeds {{ $domain }}:6379
     cluster-primaries {{ $values.cluster.primaries }}
     cluster-replicas {{ $values.cluster.replicas }}
@@ -103,8 +107,6 @@ data: {{ toJson .data }}
       echo 'This volume belongs to a cluster: install with mode=cluster, or under another name' >&2
       exit 1
     fi
-    # The server applies what differs from this record of an earlier chart, and removes it.
-    [ ! -e /data/chart-settings.json ] || mv /data/chart-settings.json /data/chart-settings.upgrade
     # Pods 3 and 4 are members only while they run, so the group's size follows the StatefulSet's.
     [ "${POD_NAME##*-}" -lt 3 ] || set -- "$@" --group-transient yes
     # Pod 0 may still be a single server. The rollout reaches it only when the others are ready, so it has to found the group as it runs.

@@ -3,6 +3,7 @@ import { copyOf } from '../../../base/copy-bytes.ts';
 import { DatasetDigest, Sha1Digest } from '../../../base/sha1-digest.ts';
 import { isCompressed, isOnDisk, keyLength, keyOffset } from '../../../keyspace/entry.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
+import { hasFlatForm } from '../../../keyspace/value-view.ts';
 import { comeBack, goCold } from '../../../persistence/cold-values.ts';
 import { compressValue } from '../../../persistence/compress-value.ts';
 import { AddressList } from '../../../structures/address-list.ts';
@@ -47,11 +48,13 @@ function eachEntry(keyspace: Keyspace, db: number, visit: (entry: number) => voi
 /** Shows `visit` an entry with its value, which is then as cold as it was. */
 function visitValue(keyspace: Keyspace, { db, slot, entry }: { db: number; slot: number; entry: number }, visit: (entry: number) => void): void {
   const [wasOnDisk, wasCompressed] = [isOnDisk(keyspace.arena, entry), isCompressed(keyspace.arena, entry)];
+  if (wasCompressed && hasFlatForm(keyspace, entry)) return visit(entry);
   const usesDictionary = wasCompressed && keyspace.compressed.hasDictionary(entry);
   const warm = comeBack(keyspace, db, slot, entry);
   visit(warm);
   if (wasOnDisk) goCold(keyspace, db, slot, warm);
   if (wasCompressed) compressValue(keyspace, db, slot, warm, { usesDictionary });
+  return undefined;
 }
 
 function keyBytes({ arena }: Keyspace, entry: number): Uint8Array {

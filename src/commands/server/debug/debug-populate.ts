@@ -26,6 +26,7 @@ export const populate = shardPart('populate', [3, 5], (call) => {
 
 function putNew(call: Call, key: Buffer, value: Buffer): void {
   const slot = keySlot(key, 0, key.length);
+  if (call.control.isHidden(slot)) return;
   const keyspace = call.keyspaceOfSlot(slot);
   const entry = keyspace.find(call.db, slot, key, 0, key.length);
   if (entry !== 0 && !call.isExpired(keyspace, entry)) return;

@@ -100,7 +100,7 @@ async function loadLogs(call: DoorCall): Promise<void> {
   const { server: { config, door, persistence }, reply } = call;
   if (!config.values.appendonly) return call.fail(errors.noLogToLoad);
   if (door.loading) return call.fail(errors.loading);
-  door.loading = true;
+  beginReload(call);
   try {
     await persistence.reload();
     return reply.ok();
@@ -123,7 +123,7 @@ async function reloadDump(call: DoorCall): Promise<void> {
   if (door.loading) return call.fail(errors.loading);
   const isSaved = !options.includes('nosave');
   let refusal: string = persistenceErrors.saveFailed;
-  door.loading = true;
+  beginReload(call);
   try {
     if (isSaved) await persistence.saves.saveAll();
     refusal = debugErrors.reloadFailed;
@@ -135,6 +135,12 @@ async function reloadDump(call: DoorCall): Promise<void> {
   } finally {
     door.loading = false;
   }
+}
+
+/** Keeps clients off. An import of slots fails as at a flush, since the files may lack what it has received. */
+function beginReload({ server: { door, pool } }: DoorCall): void {
+  door.loading = true;
+  pool.control.settings[Setting.flushes]!++;
 }
 
 /** Answers when files cannot be loaded. The data stays as it was, and the log tells the reason. */

@@ -6,20 +6,22 @@
 import { copyOf } from '../../../base/copy-bytes.ts';
 import { formatGeneral17 } from '../../../base/format-general.ts';
 import { Sha1Digest } from '../../../base/sha1-digest.ts';
-import { expiryFlag, typeOf, valueLength, valueOffset, ValueType } from '../../../keyspace/entry.ts';
+import { expiryFlag, isCompressed, typeOfKey, ValueType } from '../../../keyspace/entry.ts';
 import { familyTypeOf } from '../../../keyspace/family-types.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import { SetCursor } from '../../../keyspace/sets/set-cursor.ts';
 import { familyKind } from '../../../persistence/rdb/family-codec.ts';
 import { elementBytesAt, readElement } from '../../../structures/listpack-encoding.ts';
 import { ListpackValue } from '../../../structures/listpack-value.ts';
+import { viewOf } from '../../../keyspace/value-view.ts';
+import { stringBytes } from '../../../persistence/rdb/string-bytes.ts';
 import type { StreamEntry } from '../../../structures/stream-entry.ts';
 import { StreamId } from '../../../structures/stream-id.ts';
 
 type Contents = (digest: Sha1Digest, keyspace: Keyspace, entry: number) => void;
 
 const contentsOf: Readonly<Record<number, Contents>> = {
-  [ValueType.string]: (digest, { arena }, entry) => digest.mix(bytesAt(arena.u8, valueOffset(arena, entry), valueLength(arena, entry))),
+  [ValueType.string]: (digest, keyspace, entry) => digest.mix(stringBytes(keyspace, entry)),
   [ValueType.list]: addList,
   [ValueType.set]: addSet,
   [ValueType.zset]: addSortedSet,
@@ -30,14 +32,16 @@ const contentsOf: Readonly<Record<number, Contents>> = {
 /** The text that a field with an expiry adds to the digest since Redis 7.4. */
 const fieldExpiryMark = Buffer.from('!!hexpire!!');
 
-/** Adds the type, the contents and the expiry of an entry's value. */
+/** Adds the type, the contents and the expiry of an entry's value, which may be compressed if it has a flat form. */
 export function addValue(digest: Sha1Digest, keyspace: Keyspace, entry: number): Sha1Digest {
   const { arena } = keyspace;
-  const type = typeOf(arena, entry);
+  const type = typeOfKey(arena, entry);
   const facts = familyTypeOf(type)?.facts;
   if (facts === undefined) {
     digest.mixType(type);
-    contentsOf[type]!(digest, keyspace, entry);
+    const needsView = type !== ValueType.string && isCompressed(arena, entry);
+    const shown = needsView ? viewOf(keyspace, entry) : { keyspace, entry };
+    contentsOf[type]!(digest, shown.keyspace, shown.entry);
   } else {
     digest.mixType('digestType' in facts ? facts.digestType : ValueType.module);
     familyKind(keyspace, type).digest(digest, entry);
@@ -79,11 +83,11 @@ function addHash(digest: Sha1Digest, { hashes }: Keyspace, entry: number): void 
 }
 
 /** Adds the entries of a stream. Its groups do not count, nor does what its last id was. */
-function addStream(digest: Sha1Digest, { arena, streams }: Keyspace, entry: number): void {
+function addStream(digest: Sha1Digest, { streams }: Keyspace, entry: number): void {
   const cursor = streams.readCursor;
   for (let isThere = cursor.seek(streams.headOf(entry), new StreamId()); isThere; isThere = cursor.next()) {
     digest.mix(Buffer.from(cursor.entry.id.toString().replace('-', '.')));
-    addFields(digest, arena.u8, cursor.entry);
+    addFields(digest, cursor.entry);
   }
 }
 
@@ -91,7 +95,8 @@ function addKept(digest: Sha1Digest, { arena, kept }: Keyspace, entry: number): 
   digest.mix(bytesAt(arena.u8, kept.offset(entry), kept.byteLength(entry)));
 }
 
-function addFields(digest: Sha1Digest, u8: Uint8Array, { base, fieldCount, hasSameFields, masterFieldsPosition, dataPosition }: StreamEntry): void {
+function addFields(digest: Sha1Digest, entry: StreamEntry): void {
+  const { u8, base, fieldCount, hasSameFields, masterFieldsPosition, dataPosition } = entry;
   const element = new ListpackValue();
   let [field, data] = [base + masterFieldsPosition, base + dataPosition];
   const mixElement = (at: number): number => {

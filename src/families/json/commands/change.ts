@@ -12,13 +12,18 @@ import type { Ref, Values } from '../document/values.ts';
 import type { Documents } from '../documents.ts';
 import { JsonError, noKey, tooDeep } from '../errors.ts';
 import type { Matches } from '../path/matches.ts';
-import type { Path } from '../path/query.ts';
+import { isSingular, type Path } from '../path/query.ts';
 import { documentsOf, draft, findForWrite, select } from './target.ts';
 
 /** The most bytes of the arena that a byte of text takes: `[0],` becomes a slot, a node and a block of items. */
 const bytesPerTextByte = 32;
 /** Room for a page of each size class, and for tables that grow. */
 const overheadBytes = 4 * 2 ** 20;
+
+/**
+ * An effect whose name begins like this creates no path, whatever the directive says. Other servers ignore the case.
+ */
+export const exactPrefix = 'Json';
 
 /** The name of a command in its effect, and its event. */
 export interface Logged {
@@ -41,8 +46,14 @@ export function logged(name: string): Logged {
   return { name: name.toUpperCase(), event: eventNamed(name) };
 }
 
-export function log(call: Call, { name, event }: Logged): void {
-  logVerbatim(call, name, event);
+export function log(call: Call, { name, event }: Logged, path?: Path): void {
+  logVerbatim(call, path === undefined ? name : effectName(name, path), event);
+}
+
+/** Returns the name of a command's effect. Beside several matches of a name, a replay might find paths to create. */
+export function effectName(name: string, { segments }: Path): string {
+  const isPlain = isSingular(segments) || segments.at(-1)!.selectors[0]!.kind !== 'name';
+  return isPlain ? name : exactPrefix + name.slice(exactPrefix.length);
 }
 
 /** Returns the entry of the command's key, which has to be there. */
@@ -82,7 +93,7 @@ export function replyResults<Result>(
   call: Call, command: Logged & { readonly noMatch: string }, path: Path, results: readonly (Result | undefined)[], reply: (result: Result) => void,
 ): void {
   const last = results.findLast((result) => result !== undefined);
-  if (last !== undefined) log(call, command);
+  if (last !== undefined) log(call, command, path);
   if (path.isLegacy) {
     if (last === undefined) throw new JsonError(command.noMatch);
     return reply(last);

@@ -101,7 +101,7 @@ function arithmeticHandler(name: string, arithmetic: Arithmetic): Handler {
       },
     });
     const last = results.findLast((result) => result !== undefined);
-    if (last !== undefined) log(call, command);
+    if (last !== undefined) log(call, command, path);
     if (call.reply.resp === 3) return replyTyped(call, results);
     if (!path.isLegacy) writeOutcomes(results);
     else if (last === undefined) throw new JsonError(errors.noNumber);

@@ -8,8 +8,8 @@ import * as errors from '../errors.ts';
 import { JsonError } from '../errors.ts';
 import type { Matches } from '../path/matches.ts';
 import { isSingular, type Path } from '../path/query.ts';
-import { assureRoom, checkDepth, draftBytes, log, logged, roomFor } from './change.ts';
-import { afterSeeding, createPath, createsPaths, lastNames } from './deep-paths.ts';
+import { assureRoom, checkDepth, draftBytes, effectName, log, logged, roomFor } from './change.ts';
+import { atomically, createPath, createsPaths, creationSteps, lacking, lastNames, logCreated } from './deep-paths.ts';
 import { mergeDraft } from './merge-patch.ts';
 import { documentsOf, draft, expectArity, findForWrite, jsonType, parseArgument, pathAt, renewBudget, select } from './target.ts';
 
@@ -33,54 +33,73 @@ const emptyObject = Buffer.from('{}');
 
 export function set(call: Call): void {
   const condition = readOptions(call);
-  if (condition === Condition.isPresent || !seed(call, 1, condition)) return setIf(call, condition);
-  return afterSeeding(call, findForWrite(call), () => setIf(call, Condition.none));
+  if (condition === Condition.isPresent || !needsSeed(call, 1, condition)) return setIf(call, condition);
+  return atomically(call, () => {
+    seed(call, 1);
+    setIf(call, Condition.none, condition === Condition.isAbsent);
+  });
 }
 
-function setIf(call: Call, condition: number): void {
+/** With `dropsNx` the effect lacks that option, since the effects before it have created its path. */
+function setIf(call: Call, condition: number, dropsNx = false): void {
   if (!prepare(call, 1, condition)) return call.reply.nil();
   if (plan.matches !== undefined && plan.matches.count > 1) assureRoom(call, 1, roomOfPlan(call));
   carryOut(call, false);
-  log(call, setCommand);
+  if (dropsNx) logWithoutNx(call);
+  else log(call, setCommand, pathAt(call, 2));
   return call.reply.ok();
+}
+
+function logWithoutNx(call: Call): void {
+  if (!call.effects.enabled) return;
+  noteChange(call, 1, setCommand.event);
+  beginEffect(call, 1, setCommand.name, call.argc - 2);
+  for (let i = 2; i < call.argc; i++) {
+    if (i < 4 || !conditions.has(call.latin1(i).toLowerCase())) call.effects.bytes(call.bytes, call.offset(i), call.length(i));
+  }
 }
 
 export function merge(call: Call): void {
   if (call.argc > 4) throw new JsonError(general.syntax);
-  return seed(call, 1, Condition.none) ? afterSeeding(call, findForWrite(call), mergeValue) : mergeValue(call);
+  if (!needsSeed(call, 1, Condition.none)) return mergeValue(call);
+  return atomically(call, () => {
+    seed(call, 1);
+    mergeValue(call);
+  });
 }
 
 function mergeValue(call: Call): void {
   if (!prepare(call, 1, Condition.none)) return call.reply.nil();
   if (plan.matches !== undefined) assureRoom(call, 1, roomOfPlan(call));
   carryOut(call, true);
-  log(call, mergeCommand);
+  log(call, mergeCommand, pathAt(call, 2));
   return call.reply.ok();
 }
 
 /** As in Redis, what is wrong or missing is decided by the documents as they were before the command. */
 export function mset(call: Call): void {
   expectArity(call.argc % 3 === 1, 'json.mset');
-  const byKey = new Map<string, number[]>();
+  const byKey = new Map<string, { triples: number[]; textBytes: number; roomBytes: number }>();
   const roomByShard = new Map<number, number>();
   for (let i = 1; i < call.argc; i += 3) {
     draft.clear();
     if (maySeed(call, i)) parseForSeed(call, i);
     else if (!prepare(call, i, Condition.none)) continue;
     const key = call.latin1(i);
-    if (!byKey.has(key)) byKey.set(key, []);
-    byKey.get(key)!.push(i);
+    if (!byKey.has(key)) byKey.set(key, { triples: [], textBytes: 0, roomBytes: 0 });
+    const changes = byKey.get(key)!;
+    changes.triples.push(i);
+    changes.textBytes += textBytesOfPlan();
+    const roomBytes = roomFor(documentsOf(call, i), plan.entry, changes.textBytes) + 2 * call.length(i);
     const { shard } = call.keyspaceOf(i);
-    roomByShard.set(shard, (roomByShard.get(shard) ?? 0) + roomOfPlan(call) + 2 * call.length(i));
+    roomByShard.set(shard, (roomByShard.get(shard) ?? 0) + roomBytes - changes.roomBytes);
+    changes.roomBytes = roomBytes;
     assureRoom(call, i, roomByShard.get(shard)!);
   }
   renewBudget(call);
-  call.effects.beginTransaction();
-  try {
-    for (const keys of byKey.values()) setOfOneKey(call, keys);
-  } finally {
-    call.effects.endTransaction();
-  }
+  atomically(call, () => {
+    for (const { triples } of byKey.values()) setOfOneKey(call, triples);
+  });
   call.changes = byKey.size;
   call.reply.ok();
 }
@@ -90,7 +109,7 @@ function setOfOneKey(call: Call, keys: readonly number[]): void {
   for (const i of keys) {
     draft.clear();
     try {
-      seed(call, i, Condition.none);
+      if (needsSeed(call, i, Condition.none)) seed(call, i);
       if (!prepare(call, i, Condition.none)) continue;
     } catch (error) {
       // An earlier triple has taken away what this one was to change.
@@ -100,14 +119,14 @@ function setOfOneKey(call: Call, keys: readonly number[]): void {
     carryOut(call, false);
     if (!call.effects.enabled) continue;
     noteChange(call, i, msetCommand.event);
-    beginEffect(call, i, msetCommand.name, 3);
+    beginEffect(call, i, effectName(msetCommand.name, pathAt(call, i + 1)), 3);
     for (const argument of [i + 1, i + 2]) call.effects.bytes(call.bytes, call.offset(argument), call.length(argument));
   }
 }
 
 /** Whether the path behind a key argument is one that is created where it is missing. A new key needs a path of names alone. */
 function maySeed(call: Call, key: number): boolean {
-  if (createsPaths(call) === 0) return false;
+  if (!createsPaths(call)) return false;
   const path = pathAt(call, key + 1);
   const { length } = lastNames(path);
   return length > 0 && (findForWrite(call, key) !== 0 || (length === path.segments.length && !path.segments[0]!.isRecursive));
@@ -120,20 +139,35 @@ function parseForSeed(call: Call, key: number): void {
   if (pathAt(call, key + 1).segments.length + draft.depth > depthMax) throw new JsonError(errors.tooDeep);
 }
 
-/** Creates the key and the path with null at its end. Returns whether anything was missing. */
-function seed(call: Call, key: number, condition: number): boolean {
-  if (!maySeed(call, key) || (condition === Condition.isAbsent && !isSingular(pathAt(call, key + 1).segments))) return false;
+/** Checks the value, and returns its depth. */
+function depthOfValue(call: Call, key: number): number {
   const { floatForm } = draft;
   parseForSeed(call, key);
   const { depth } = draft;
   draft.clear();
-  if (plan.entry === 0) {
+  draft.floatForm = floatForm;
+  return depth;
+}
+
+/** Whether the key or a part of the path is missing, and is to be created. */
+function needsSeed(call: Call, key: number, condition: number): boolean {
+  if (!maySeed(call, key) || (condition === Condition.isAbsent && !isSingular(pathAt(call, key + 1).segments))) return false;
+  const [entry, depth] = [findForWrite(call, key), depthOfValue(call, key)];
+  return entry === 0 || creationSteps(call, key, entry, depth).some((step) => lacking(call, key, entry, step).length > 0);
+}
+
+/** Creates the key, and the path with null at its end. */
+function seed(call: Call, key: number): void {
+  const [{ floatForm }, depth] = [draft, depthOfValue(call, key)];
+  if (findForWrite(call, key) === 0) {
     draft.parse(emptyObject, 0, emptyObject.length);
     create(call, key);
     draft.clear();
+    draft.floatForm = floatForm;
+    logCreated(call, key, '$', '{}');
   }
-  draft.floatForm = floatForm;
-  return createPath(call, key, findForWrite(call, key), 'null', depth);
+  const entry = findForWrite(call, key);
+  createPath(call, key, entry, creationSteps(call, key, entry, depth), 'null');
 }
 
 /** Returns the condition, and tells the draft of FPHA. */
@@ -187,7 +221,11 @@ function prepareMember(call: Call, path: Path): boolean {
 }
 
 function roomOfPlan(call: Call): number {
-  return roomFor(documentsOf(call, plan.key), plan.entry, (plan.matches?.count ?? 1) * draft.length + (plan.name?.length ?? 0));
+  return roomFor(documentsOf(call, plan.key), plan.entry, textBytesOfPlan());
+}
+
+function textBytesOfPlan(): number {
+  return (plan.matches?.count ?? 1) * draft.length + (plan.name?.length ?? 0);
 }
 
 function carryOut(call: Call, isMerge: boolean): void {

@@ -17,8 +17,7 @@ import { groupsOf, withGroup } from '../text/synonyms.ts';
 
 export interface Holding {
   readonly definitions: readonly IndexDefinition[];
-  /** Earlier releases have none. */
-  readonly dictionaries?: readonly Dictionary[];
+  readonly dictionaries: readonly Dictionary[];
   readonly version: Version;
   readonly hasSlots: boolean;
 }
@@ -34,7 +33,7 @@ export function agreedDefinitions(holdings: readonly Holding[]): Definition[] {
   return [...unionOf(indexesIn(counted)), ...dictionaries.map((copies) => ({ ...copies[0]!, words: [...new Set(copies.flatMap(({ words }) => words))].toSorted() }))];
 }
 
-export function heldBy({ definitions, dictionaries = [] }: Holding): Definition[] {
+export function heldBy({ definitions, dictionaries }: Holding): Definition[] {
   return [...definitions, ...dictionaries];
 }
 

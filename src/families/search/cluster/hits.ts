@@ -51,11 +51,11 @@ const servedBy = perNode(({ clock }: SearchNode['indexes']) => new Parked<Served
 
 export const hitAnswerers: { [Of in 'survey' | 'open' | 'next' | 'close']: Answerer<Of> } = {
   survey: (node, part) => doPart(node, part, (index) => {
-    const plan = planners[part.command](index, part.words, part.settings ?? settingsOf(node.indexes.control));
+    const plan = planners[part.command](index, part.words, part.settings);
     return survey(node, requestOf(plan, part.reader, part.variant), timeOf(plan));
   }),
   open: (node, part) => doPart(node, part, async (index) => {
-    const plan = planners[part.command](index, part.words, part.settings ?? settingsOf(node.indexes.control));
+    const plan = planners[part.command](index, part.words, part.settings);
     const request = requestOf(plan, part.reader, part.variant);
     const work = new Work(node.indexes.clock, { ...plan.time, timeoutMs: 0 }, node.signal);
     const source = mergeHits(openHits(node, request, { ...timeOf(plan), statistics: part.statistics }), request, work);
@@ -90,6 +90,7 @@ export async function findHits<Command extends QueryPart['command']>(
     const variant = variantOf(plan);
     const sources = targets === undefined ? openHits(node, requestOf(plan, call.reader, variant), timeOf(plan)) : await openOnAll(node, targets, plan, { ...asked, variant });
     const work = new Work(node.indexes.clock, plan.time, node.signal);
+    work.hasCursor = plan.cursor !== undefined;
     work.canWarn = call.reply.resp === 3 || command.startsWith('hybrid');
     return { plan, work, source: mergeHits(sources, plan.request, work) };
   });

@@ -28,8 +28,7 @@ export interface Part {
 
 export interface QueryPart extends Part {
   readonly command: 'search' | 'aggregate' | 'hybrid-text' | 'hybrid-vector' | 'spellcheck';
-  /** Earlier releases send neither. */
-  readonly settings?: Settings | undefined;
+  readonly settings: Settings;
   readonly variant?: Variant | undefined;
   /** The query and its options. */
   readonly words: readonly string[];
@@ -43,7 +42,7 @@ export interface Change {
   /** The command with its name. */
   readonly words: readonly string[];
   readonly writer?: string | undefined;
-  /** The address of the node that a client has sent it to. Earlier releases do not tell. */
+  /** The address of the node that a client has sent it to. */
   readonly origin?: string | undefined;
 }
 

@@ -3,7 +3,7 @@
  * expects. So the parts of an answer cover every slot once, or the client gets an error.
  */
 import { callAt } from '../../../base/clock.ts';
-import type { Primary } from '../../../commands/call/peers.ts';
+import { attemptsMax, type Primary, retryStepMs, slotsOf } from '../../../commands/call/peers.ts';
 import { definitionsOf, findIndex, type SearchNode } from '../node.ts';
 import { definitionNamed, type IndexDefinition } from '../schema.ts';
 import type { SearchCall } from '../search-call.ts';
@@ -17,10 +17,6 @@ export interface Target {
   readonly primary: Primary;
   readonly part: Part;
 }
-
-const attemptsMax = 8;
-/** The wait before another attempt, times the number of attempts so far. */
-const retryStepMs = 50;
 
 /** The main thread's answer brings the newest slots along. */
 const wait = onMain('wait', ({ indexes: { clock } }, ms: number) => new Promise<void>((resolve) => { callAt(clock, clock.now() + ms, resolve); }));
@@ -59,8 +55,4 @@ export async function doPart<Result>(node: SearchNode, part: Part, work: (index:
 
 export function checkSlots(node: SearchNode, { slots }: Part): void {
   if (slotsOf(selfOf(node)) !== slots) throw new SearchError(slotsDiffer);
-}
-
-function slotsOf({ ranges }: Primary): string {
-  return ranges.map(({ start, end }) => `${start}-${end}`).join(' ');
 }

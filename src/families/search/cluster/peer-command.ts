@@ -28,7 +28,7 @@ const isChange = shaped({
   writer: optional(isPatterns),
 });
 const isQueryPart = shaped({
-  ...part, command: (value) => Object.hasOwn(planners, String(value)), words: listOf(isText, 1), settings: optional(isSettings),
+  ...part, command: (value) => Object.hasOwn(planners, String(value)), words: listOf(isText, 1), settings: isSettings,
   variant: optional(shaped({ keys: optional(listOf(isText)), profile: optional(isText) })),
   statistics: optional(shaped({ documentCount: isNumber, totalLength: isNumber, terms: listOf(listOf(shaped({ 0: isText, 1: isNumber }))) })),
 });

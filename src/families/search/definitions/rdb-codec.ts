@@ -1,6 +1,6 @@
 /**
  * Definitions as Redis's search module keeps them in RDB files. Version 24 is written, which every Redis 8 reads, or 25 for SVS-VAMANA.
- * Names end with a zero byte. An index that needs what is not supported here is left out with a warning, since the keys matter more.
+ * Names end with a zero byte. Version 29 differs from 28 only for indexes on disk, which no RDB file holds.
  */
 import { BadFormatError, expectFormat } from '../../../persistence/rdb/bad-format.ts';
 import { ModuleReader, type ModuleWriter } from '../../../persistence/rdb/module-items.ts';
@@ -221,7 +221,8 @@ function readVector(reader: ModuleReader): Omit<VectorField, 'name' | 'path' | '
   }
   const [m, efConstruction, efRuntime] = [reader.unsigned(), reader.unsigned(), reader.unsigned()];
   const epsilon = hasCapacity ? usualGraph.epsilon : reader.double();
-  if (reader.version >= 27) reader.unsigned();
+  // SQ8 compression with its training threshold, and reranking. Without them a graph is at least as exact.
+  for (const since of [28, 28, 27]) if (reader.version >= since) reader.unsigned();
   return { ...shape, algorithm: 'HNSW', m, efConstruction, efRuntime, epsilon };
 }
 

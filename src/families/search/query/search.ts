@@ -30,8 +30,7 @@ export async function search(call: SearchCall, node: SearchNode, words: readonly
     const keys = new Set(page.results.map(({ key }) => key));
     if (isFar(plan) && keys.size > 0) {
       const again = await findHits(call, node, 'search', words, () => ({ keys: [...keys] }));
-      // A node of an earlier release sends all hits.
-      page.results = (await take(again, ({ key }) => keys.has(key)).finally(() => again.work.end())).results;
+      page.results = (await take(again, () => true).finally(() => again.work.end())).results;
       for (const warning of again.work.warnings) work.warnings.add(warning);
     }
     const elementsEach = 1 + [plan.hasScores, plan.hasPayloads, plan.hasSortKeys, plan.hasFields].filter(Boolean).length;

@@ -16,7 +16,9 @@ const memoryOf = perNode<object, { heldBytes: number }>(() => ({ heldBytes: 0 })
 export class Work {
   /** Ends the query at its next pause. */
   signal: AbortSignal | undefined;
-  /** Whether the time of a lenient query is over. It then takes no more hits. */
+  /** A cursor loses no rows to its timeout: a read only ends early. */
+  hasCursor = false;
+  /** Whether the time of a lenient query, or of a cursor's read, is over. It then takes no more hits. */
   isOver = false;
   /** What the sources of hits have told. */
   readonly warnings = new Set<string>();
@@ -67,7 +69,7 @@ export class Work {
     this.signal?.throwIfAborted();
     const nowMs = this.#clock.uptimeMs();
     if (this.#timeoutMs > 0 && (this.time.countsWaits ? nowMs - this.#beganMs : ++this.#stepCount * stepMs) > this.#timeoutMs) {
-      if (!this.time.isLenient) throw new SearchError(timeoutReached);
+      if (!this.time.isLenient && !this.hasCursor) throw new SearchError(timeoutReached);
       this.isOver = true;
     }
     this.#stepEndMs = nowMs + stepMs;

@@ -66,6 +66,13 @@ export class Documents {
     return ends + this.columnCount + (column === 0 ? 0 : this.arena.f64[ends + column - 1]!);
   }
 
+  valuesOf(document: number, column: number): number[] {
+    const values: number[] = [];
+    const end = this.valuesAt(document, column + 1);
+    for (let at = this.valuesAt(document, column); at < end; at++) values.push(this.arena.f64[at]!);
+    return values;
+  }
+
   /** Returns the Int32 index of the first term's entry. */
   termsAt(document: number): number {
     return document * 2 + this.word(document, DocumentWord.terms);
@@ -89,6 +96,25 @@ export class Documents {
     return 0;
   }
 
+  /** Gives a term's entry another address, and takes it with its positions to the place that it has by that. */
+  replaceTerm(document: number, old: number, term: number): void {
+    const { i32 } = this.arena;
+    const { words } = TermEntry;
+    const from = this.entryOf(document, old);
+    let to = from;
+    while (to > this.termsAt(document) && i32[to - words]! > term) to -= words;
+    while (to + words < this.termsEnd(document) && i32[to + words]! < term) to += words;
+    const [first, last] = [Math.min(from, to), Math.max(from, to)];
+    const [start, end] = [this.positionsAt(document, first), this.positionsEnd(document, last)];
+    const count = this.positionsEnd(document, from) - this.positionsAt(document, from);
+    const direction = to > from ? -1 : 1;
+    rotate(i32.subarray(start, end), direction * count);
+    for (let entry = first; entry <= last; entry += words) i32[entry + TermEntry.positionsEnd]! += direction * count;
+    rotate(i32.subarray(first, last + words), direction * words);
+    i32[to + TermEntry.term] = term;
+    i32[to + TermEntry.positionsEnd] = (to > from ? end : start + count) - this.termsEnd(document);
+  }
+
   /** Returns the Int32 index of the first position of an entry. */
   positionsAt(document: number, entry: number): number {
     return entry === this.termsAt(document) ? this.termsEnd(document) : this.positionsEnd(document, entry - TermEntry.words);
@@ -97,4 +123,12 @@ export class Documents {
   positionsEnd(document: number, entry: number): number {
     return this.termsEnd(document) + this.arena.i32[entry + TermEntry.positionsEnd]!;
   }
+}
+
+/** Rotates words towards the end, or with a negative distance towards the start. */
+function rotate(words: Int32Array, distance: number): void {
+  const cut = distance > 0 ? words.length - distance : -distance;
+  const front = words.slice(0, cut);
+  words.copyWithin(0, cut);
+  words.set(front, words.length - cut);
 }

@@ -26,6 +26,7 @@ const weightMax = 2 ** 16;
 const linkBytes = 2048;
 /** About so much text is split between two yields. */
 const pieceBytes = 128;
+const defaultStopWordSet = new WordSet(defaultStopWords);
 
 /** The reason why a document is not indexed. */
 export class BadValue extends Error {
@@ -73,11 +74,11 @@ export class Extractor {
   readonly #scorePlace: Place | undefined;
 
   constructor(definition: IndexDefinition, source: Source) {
-    const { fields, stopWords = defaultStopWords, filter, languageField, scoreField } = definition;
+    const { fields, stopWords, filter, languageField, scoreField } = definition;
     this.#definition = definition;
     this.#source = source;
     this.#places = fields.map(({ path }) => new Place(path));
-    this.#stopWords = new WordSet(stopWords);
+    this.#stopWords = stopWords === undefined ? defaultStopWordSet : new WordSet(stopWords);
     this.#filter = filter === undefined ? undefined : compileFilter(filter);
     this.#languagePlace = languageField === undefined ? undefined : new Place(languageField);
     this.#scorePlace = scoreField === undefined ? undefined : new Place(scoreField);

@@ -200,7 +200,7 @@ export class Scheduler implements ShardIndexes {
     }
     if (index === undefined) answer({ refusal: noSuchIndex(name).message });
     else if (question.kind === 'figures') answer({ value: { ...index.figures, ...(budget.isEarly && { addedAtMs: upkeep.nowMs }) } });
-    else if (budget.isEarly && !isLenient) answer({ refusal: timeoutReached });
+    else if (budget.isEarly && !isLenient) answer({ refusal: notYetIndexed });
     else this.#begin(question, asked, index, budget);
     return true;
   }

@@ -9,8 +9,12 @@ import { hasPrefix } from '../../../channel/definition-store.ts';
 import { Counter, type ShardStats } from '../../../channel/shard-stats.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import { ArenaFullError, Purpose } from '../../../memory/arena.ts';
+import { type BlockMover, moveEnd } from '../../../memory/block-mover.ts';
+import { MAX_BLOCK_BYTES } from '../../../memory/size-classes.ts';
 import { latin1 } from '../../../protocol/ascii.ts';
 import { writeKeyedHead } from '../../../structures/keyed-record.ts';
+import { scanEnd } from '../../../structures/scan-end.ts';
+import { moveBucket } from '../../../structures/table-moving.ts';
 import type { Failures, IndexFigures } from '../questions.ts';
 import type { IndexDefinition } from '../schema.ts';
 import { stemmedBytesMinOf } from '../settings.ts';
@@ -84,7 +88,8 @@ export class ShardIndex {
   readonly #control: Control;
   readonly #stats: ShardStats | undefined;
   readonly #source: Source;
-  #extractor: Extractor;
+  /** Is made for the first key, since an index without any should cost little. */
+  #extractor: Extractor | undefined;
   readonly #lists: SortedLists;
   readonly #root: number = 0;
   readonly #failures = new Map<string, Failures>();
@@ -114,7 +119,6 @@ export class ShardIndex {
     this.#control = control;
     this.#stats = stats;
     this.#source = source;
-    this.#extractor = new Extractor(definition, source);
     this.#lists = new SortedLists(arena, 1);
     this.#root = root;
     if (state === undefined) return;
@@ -191,7 +195,7 @@ export class ShardIndex {
   /** Takes a definition that differs only in what concerns later documents, or none. */
   adopt(definition: IndexDefinition): void {
     this.definition = definition;
-    this.#extractor = new Extractor(definition, this.#source);
+    this.#extractor = undefined;
   }
 
   /** Makes the index agree with what a key that it covers holds at the first step. */
@@ -205,6 +209,55 @@ export class ShardIndex {
     if (!this.hasLeftovers) return undefined;
     const [documents, terms] = [readers.seenByAll(readers.removed, purgedAtOnce), readers.seenByAll(readers.emptiedTerms, purgedAtOnce)];
     return documents.length + terms.length === 0 ? undefined : this.#change(this.#purge(documents, terms));
+  }
+
+  /**
+   * Offers some blocks for compaction. The positions are those of the table of documents, then those of the terms.
+   * The arena has room, and the index has no readers, no leftovers and no work that is half done.
+   */
+  moveSome(mover: BlockMover, position: number): number {
+    const { arena } = this.#keyspace;
+    const bytesBefore = arena.usedBytesOf(Purpose.index);
+    if (position === 0) {
+      this.#lists.moveChunks(this.#root + RootWord.all, mover);
+      this.numbers.moveChunks(this.#root + RootWord.expiring, mover);
+      for (const { list, vectors } of this.columns) {
+        if (list !== 0) this.numbers.moveChunks(list, mover);
+        vectors?.moveChunks(mover);
+      }
+    }
+    const next = position < scanEnd
+      ? moveBucket(arena, this.#root + RootWord.table, mover, position, (at) => this.#moveDocument(at, mover))
+      : scanEnd + this.terms.moveSome(this.documents, mover, position - scanEnd);
+    this.#usedBytes += arena.usedBytesOf(Purpose.index) - bytesBefore;
+    if (mover.hasCopiedMuch) return position;
+    return next < 2 * scanEnd ? next : moveEnd;
+  }
+
+  /** Offers the document that the table has at an Int32 index. A large one stays, since it is in many lists. */
+  #moveDocument(at: number, mover: BlockMover): void {
+    const { documents, numbers } = this;
+    const { arena } = this.#keyspace;
+    const old = arena.i32[at]!;
+    const document = (arena.capacityBytes(old) <= MAX_BLOCK_BYTES && mover.copy(old)) || old;
+    for (const { vectors, number } of this.columns) {
+      if (vectors === undefined) continue;
+      const nodes = documents.valuesOf(document, number).map((node) => vectors.move(node, mover));
+      arena.f64.set(nodes, documents.valuesAt(document, number));
+      for (const node of nodes) vectors.setDocument(node, document);
+    }
+    if (document === old) return;
+    arena.i32[at] = document;
+    this.#lists.of(old).replaceAddress(this.#root + RootWord.all, document);
+    numbers.at(documents.fact(old, Fact.expiresMs), old).replaceAddress(this.#root + RootWord.expiring, document);
+    for (let entry = documents.termsAt(old); entry < documents.termsEnd(old); entry += TermEntry.words) {
+      this.#lists.of(old).replaceAddress(arena.i32[entry]! * 2 + TermWord.documents, document);
+    }
+    for (const column of this.columns) {
+      const values = this.#listedValuesOf(old, column);
+      for (const value of values) numbers.at(value, old).replaceAddress(column.list, document);
+    }
+    mover.release(old);
   }
 
   *free(): Steps {
@@ -268,10 +321,11 @@ export class ShardIndex {
   *#read(key: Key, nowMs: number): Steps<Extract | undefined> {
     const { slot, bytes, offset, length } = key;
     const name = (): string => latin1(bytes, offset, length);
+    const extractor = this.#extractor ??= new Extractor(this.definition, this.#source);
     try {
-      if (!this.#source.open(this.definition.keyType, slot, this.#keyspace.find(0, slot, bytes, offset, length), nowMs) || !this.#extractor.accepts(name)) return undefined;
-      const extract = this.#extractor.extract(this.stemmedBytesMin);
-      yield* this.#extractor.split(extract);
+      if (!this.#source.open(this.definition.keyType, slot, this.#keyspace.find(0, slot, bytes, offset, length), nowMs) || !extractor.accepts(name)) return undefined;
+      const extract = extractor.extract(this.stemmedBytesMin);
+      yield* extractor.split(extract);
       return extract;
     } catch (error) {
       // Nothing has changed yet. A value that ended the node here would do so again at each start.
@@ -389,7 +443,7 @@ export class ShardIndex {
     const { documents } = this;
     for (const { field, number, vectors } of this.columns) {
       if (vectors === undefined) continue;
-      const nodes = vectors.nodesFor(extract.vectors[field] ?? [], key, old === 0 || !this.readers.isEmpty ? [] : this.#valuesOf(old, number));
+      const nodes = vectors.nodesFor(extract.vectors[field] ?? [], key, old === 0 || !this.readers.isEmpty ? [] : this.documents.valuesOf(old, number));
       this.#keyspace.arena.f64.set(nodes, documents.valuesAt(document, number));
       for (const node of nodes) vectors.setDocument(node, document);
     }
@@ -429,22 +483,15 @@ export class ShardIndex {
 
   #removeVectors(document: number): void {
     for (const { vectors, number } of this.columns) {
-      if (vectors !== undefined) for (const node of this.#valuesOf(document, number)) if (vectors.documentOf(node) === document) vectors.remove(node);
+      if (vectors !== undefined) for (const node of this.documents.valuesOf(document, number)) if (vectors.documentOf(node) === document) vectors.remove(node);
     }
   }
 
   /** Returns the values under which a document is in a column's list, each once. */
   #listedValuesOf(document: number, { number, isGeo, list }: Column): number[] {
     if (list === 0) return [];
-    const own = this.#valuesOf(document, number);
+    const own = this.documents.valuesOf(document, number);
     const values = isGeo ? own.flatMap((longitude, i) => (i % 2 === 0 ? valueOfPoint(longitude, own[i + 1]!) : [])) : own;
     return values.length > 1 ? [...new Set(values)] : values;
-  }
-
-  #valuesOf(document: number, column: number): number[] {
-    const { f64 } = this.#keyspace.arena;
-    const values: number[] = [];
-    for (let at = this.documents.valuesAt(document, column), end = this.documents.valuesAt(document, column + 1); at < end; at++) values.push(f64[at]!);
-    return values;
   }
 }

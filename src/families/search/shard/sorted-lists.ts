@@ -8,6 +8,7 @@
  * Whoever adds has made sure that the arena has room. Removing never allocates.
  */
 import { type Arena, Purpose } from '../../../memory/arena.ts';
+import type { BlockMover } from '../../../memory/block-mover.ts';
 
 export const listRootWords = 3;
 const RootWord = { count: 0, chunkCount: 1, chunks: 2 } as const;
@@ -68,7 +69,7 @@ export class SortedLists {
       const upper = this.#split(root, index, kept);
       if (place >= kept) [chunk, place] = [upper, place - kept];
     } else if (this.chunkCount(root) === 1 && (1 + (arena.i32[chunk]! + 1) * width) * 4 > arena.capacityBytes(chunk / 2)) {
-      chunk = this.#grow(root, chunk);
+      chunk = this.#resize(root, chunk, Math.min(chunkEntries, arena.i32[chunk]! * 2 + 1));
     }
     const { i32 } = arena;
     const at = chunk + 1 + place * width;
@@ -105,6 +106,26 @@ export class SortedLists {
     this.arena.i32[root + RootWord.count]! -= this.arena.i32[this.chunkAt(root, index)]!;
     this.#dropChunk(root, index);
     return index > 0;
+  }
+
+  /** Replaces the address that is the last word of `entry`. Returns false if the list does not have the entry. */
+  replaceAddress(root: number, address: number): boolean {
+    if (!this.remove(root)) return false;
+    this.entry[this.width - 1] = address;
+    this.add(root);
+    return true;
+  }
+
+  /** Offers the chunks until the mover has copied much. An only chunk that is mostly empty becomes a smaller one. */
+  moveChunks(root: number, mover: BlockMover): void {
+    const count = this.chunkCount(root);
+    if (count === 0) return;
+    const chunks = mover.moveAt(root + RootWord.chunks);
+    if (count > 1) {
+      for (let index = 0; index < count && !mover.hasCopiedMuch; index++) mover.moveAt(chunks * 2 + index);
+    } else if ((1 + this.count(root) * this.width) * 4 <= this.arena.capacityBytes(chunks) / 4) {
+      this.#resize(root, chunks * 2, this.count(root));
+    }
   }
 
   /** Returns the sign of the entry at an Int32 index minus `entry`. */
@@ -146,12 +167,12 @@ export class SortedLists {
     return chunk;
   }
 
-  #grow(root: number, chunk: number): number {
-    const larger = this.#newChunk(Math.min(chunkEntries, this.arena.i32[chunk]! * 2 + 1));
-    this.#move(chunk, 0, larger);
+  #resize(root: number, chunk: number, entries: number): number {
+    const resized = this.#newChunk(entries);
+    this.#move(chunk, 0, resized);
     this.arena.free(chunk / 2, Purpose.index);
-    this.arena.i32[root + RootWord.chunks] = larger / 2;
-    return larger;
+    this.arena.i32[root + RootWord.chunks] = resized / 2;
+    return resized;
   }
 
   /** Appends the entries of a chunk from a place on to another chunk. */

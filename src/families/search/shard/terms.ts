@@ -7,8 +7,11 @@
  */
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import { Purpose } from '../../../memory/arena.ts';
+import type { BlockMover } from '../../../memory/block-mover.ts';
 import { latin1 } from '../../../protocol/ascii.ts';
 import { keyLengthOf, writeKeyedHead } from '../../../structures/keyed-record.ts';
+import { moveBucket } from '../../../structures/table-moving.ts';
+import type { Documents } from './document.ts';
 import type { Readers } from './readers.ts';
 import { Cursor, listRootWords, SortedLists } from './sorted-lists.ts';
 import type { Steps } from './steps.ts';
@@ -25,6 +28,8 @@ const SortedWord = { group: 0, head: 1, pairs: 3, term: 4 } as const;
 const sortedWidth = 5;
 const sortedBytes = 8;
 const tableWords = 4;
+/** A term moves only while its documents, which all have to be changed, take no more than this together. */
+const movedBytesMax = 64 * 1024;
 export const termsRootWords: number = tableWords + listRootWords;
 
 let key = new Uint8Array(256);
@@ -115,6 +120,17 @@ export class Terms {
     return new TermWalk(seek(new Cursor(this.#sorted, this.#sortedRoot), prefix), end, pairs, seek);
   }
 
+  /** Offers the terms of the table's bucket at a position. Returns the next position, or `scanEnd`. */
+  moveSome(documents: Documents, mover: BlockMover, position: number): number {
+    const { arena } = this.#keyspace;
+    if (position === 0) this.#sorted.moveChunks(this.#sortedRoot, mover);
+    return moveBucket(arena, this.#table, mover, position, (at) => {
+      const term = this.#move(documents, mover, arena.i32[at]!);
+      arena.i32[at] = term;
+      this.lists.moveChunks(term * 2 + TermWord.documents, mover);
+    });
+  }
+
   *free(): Steps {
     const { arena } = this.#keyspace;
     while (this.count > 0) {
@@ -125,6 +141,26 @@ export class Terms {
       yield;
     }
     this.#keyspace.table.clear(this.#table);
+  }
+
+  /** Returns where the term is afterwards. */
+  #move(documents: Documents, mover: BlockMover, old: number): number {
+    const { arena } = this.#keyspace;
+    const term = mover.copy(old);
+    if (term === 0) return old;
+    const own: number[] = [];
+    for (let bytes = 0, cursor = this.documentsOf(old); cursor.at !== 0; ) {
+      own.push(cursor.take());
+      bytes += arena.capacityBytes(own.at(-1)!);
+      if (bytes <= movedBytesMax) continue;
+      mover.release(term);
+      return old;
+    }
+    for (const document of own) documents.replaceTerm(document, old, term);
+    this.#sortedEntry(arena.u8, old * 8 + headerWords * 4, keyLengthOf(arena.i32, old), old);
+    this.#sorted.replaceAddress(this.#sortedRoot, term);
+    mover.release(old);
+    return term;
   }
 
   #drop(term: number): void {

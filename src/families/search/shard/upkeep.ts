@@ -15,6 +15,7 @@ import { type IndexDefinition, indexesIn } from '../schema.ts';
 import { DocumentWord, Fact } from './document.ts';
 import { GraphKeeper, type GraphState, removeUnusedFiles } from './graph-keeper.ts';
 import { Handover } from './handover.ts';
+import { IndexCompaction } from './index-compaction.ts';
 import { type IndexState, type Key, ShardIndex, spareBytes } from './shard-index.ts';
 import type { Source } from './source.ts';
 import type { Steps } from './steps.ts';
@@ -58,6 +59,7 @@ export class Upkeep {
   readonly #parts: ShardIndexesParts;
   readonly #source: Source;
   readonly #vectorTools: VectorTools;
+  readonly #compaction: IndexCompaction;
   /** The rest of the work on the key that is being indexed. */
   #update: Steps | undefined;
   #updatedSlot = 0;
@@ -78,6 +80,7 @@ export class Upkeep {
     this.#source = source;
     this.handover = new Handover(parts.keyspace.arena);
     this.#vectorTools = new VectorTools(parts.keyspace.arena);
+    this.#compaction = new IndexCompaction(parts);
   }
 
   /** Whether a key is half indexed, so that no index can be read. */
@@ -231,8 +234,10 @@ export class Upkeep {
   tidy(hasKeysToIndex: boolean): boolean {
     if (this.isUpdating) return false;
     if (this.#freeDropped()) return true;
-    if (hasKeysToIndex) return false;
-    return this.#kept.some((kept) => this.#mayWorkOnGraphs(kept) && kept.graphs.some((graph) => graph.work()));
+    const work = (kept: Kept): boolean => this.#mayWorkOnGraphs(kept) && kept.graphs.some((graph) => graph.work());
+    if (!hasKeysToIndex && this.#kept.some(work)) return true;
+    this.#compaction.consider(() => this.#kept.map(({ index }) => index));
+    return this.#compaction.work((index) => this.#mayMove(index));
   }
 
   /** Within a step this changes as the memory of the indexes does. */
@@ -272,6 +277,12 @@ export class Upkeep {
 
   #mayWorkOnGraphs({ index, graphs }: Kept): boolean {
     return index.readers.isEmpty && index.scannedShare === 1 && graphs.length > 0 && this.#hasRoom();
+  }
+
+  /** Searches and the work on a graph's file hold addresses. */
+  #mayMove(index: ShardIndex): boolean {
+    const { graphs } = this.#kept.find((kept) => kept.index === index)!;
+    return index.readers.isEmpty && !index.hasLeftovers && !graphs.some(({ isAtFile }) => isAtFile) && this.#hasRoom();
   }
 
   #keptNamed(name: string): Kept | undefined {

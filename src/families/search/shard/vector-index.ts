@@ -12,9 +12,12 @@
 import { crc32 } from 'node:zlib';
 import { uint32Range } from '../../../base/uint32-range.ts';
 import { type Arena, Purpose } from '../../../memory/arena.ts';
+import type { BlockMover } from '../../../memory/block-mover.ts';
 import { Comparer } from '../../vector-set/graph/comparer.ts';
 import { GraphChanges, layerOfId } from '../../vector-set/graph/graph-changes.ts';
-import { freeLists, linksMax, listGranules, listOf, makeLists } from '../../vector-set/graph/node-links.ts';
+import {
+  freeLists, linksMax, listGranules, listOf, makeLists, moveLists, redirectLinks,
+} from '../../vector-set/graph/node-links.ts';
 import { encodeVector, normalize, vectorBytes, VectorForm } from '../../vector-set/graph/vector-form.ts';
 import { GraphWord, VectorGraph } from '../../vector-set/graph/vector-graph.ts';
 import { idOf, layerOf, nameAt, nodeBytes, NodeWord, setFloatAt, setIdAndLayer, vectorOffset } from '../../vector-set/graph/vector-node.ts';
@@ -206,6 +209,31 @@ export class VectorIndex {
 
   idOf(node: number): number {
     return idOf(this.#arena.i32, node);
+  }
+
+  /** Offers the lists of all nodes. */
+  moveChunks(mover: BlockMover): void {
+    for (const root of [this.#unlinked, this.#linked]) this.#lists.moveChunks(root, mover);
+  }
+
+  /** Offers a node that has a document, and returns where it is afterwards. The document is the caller's to change. */
+  move(old: number, mover: BlockMover): number {
+    const arena = this.#arena;
+    const node = mover.copy(old) || old;
+    if (this.exactOf(node) === old) arena.i32[node * 2 + OwnWord.exact] = node;
+    else {
+      const exact = mover.moveAt(node * 2 + OwnWord.exact);
+      arena.i32[exact * 2 + OwnWord.exact] = exact;
+    }
+    moveLists(arena, node, mover);
+    if (node === old) return node;
+    if (this.field.algorithm !== 'FLAT') {
+      redirectLinks(arena, node, old);
+      if (!this.#lists.of(old).replaceAddress(this.#linked, node)) this.#lists.replaceAddress(this.#unlinked, node);
+      if (arena.i32[this.graphRoot + GraphWord.entry] === old) arena.i32[this.graphRoot + GraphWord.entry] = node;
+    }
+    mover.release(old);
+    return node;
   }
 
   /** The documents have been removed before. */

@@ -8,6 +8,7 @@
  * Lists have room for all links that they may get when they are made, so linking never allocates.
  */
 import { type Arena, Purpose } from '../../../memory/arena.ts';
+import type { BlockMover } from '../../../memory/block-mover.ts';
 import { floatAt, layerOf, NodeWord, setFloatAt } from './vector-node.ts';
 
 /** Where the nodes begin in a list. */
@@ -97,6 +98,24 @@ export function freeLists(arena: Arena, node: number, layer: number): void {
     arena.free(upper, Purpose.value);
   }
   if (i32[node * 2 + NodeWord.links] !== 0) arena.free(i32[node * 2 + NodeWord.links]!, Purpose.value);
+}
+
+/** Offers the lists of a node for compaction. */
+export function moveLists(arena: Arena, node: number, mover: BlockMover): void {
+  mover.moveAt(node * 2 + NodeWord.links);
+  const upper = mover.moveAt(node * 2 + NodeWord.upper);
+  for (let layer = layerOf(arena.i32, node); layer > 0; layer--) mover.moveAt(upper * 2 + layer - 1);
+}
+
+/** Has the neighbours of a node that has moved from the address `old` link to it again. */
+export function redirectLinks({ i32 }: Arena, node: number, old: number): void {
+  for (let layer = layerOf(i32, node); layer >= 0; layer--) {
+    const list = listOf(i32, node, layer);
+    for (let place = 0; place < linkCount(i32, list); place++) {
+      const back = listOf(i32, i32[list + firstLink + place]!, layer);
+      i32[back + firstLink + placeOfLink(i32, back, old)] = node;
+    }
+  }
 }
 
 /** Returns the granules that a node's lists take. */

@@ -1,5 +1,5 @@
 /**
- * The record of one element of a vector set, in an arena. A node stays where it is for as long as it lives, since others are linked to it.
+ * The record of one element of a vector set, in an arena. Others are linked to it by its address.
  *
  *   word 0     the list of its links on the lowest layer
  *   word 1     a block with the lists of the layers above, or 0

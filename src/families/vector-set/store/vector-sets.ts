@@ -7,13 +7,14 @@
 import { copyBytes } from '../../../base/copy-bytes.ts';
 import type { Random } from '../../../base/random.ts';
 import { type Arena, Purpose } from '../../../memory/arena.ts';
+import { type BlockMover, moveEnd } from '../../../memory/block-mover.ts';
 import { NameOrder, nameKey } from '../../../structures/name-order.ts';
 import { OrderedTree } from '../../../structures/ordered-tree.ts';
 import { TreeCursor } from '../../../structures/tree-cursor.ts';
 import { freeSomeOfTree } from '../../../structures/tree-freeing.ts';
 import { ROOT_NODE } from '../../../structures/tree-node.ts';
 import { GraphChanges, layerOfId } from '../graph/graph-changes.ts';
-import { freeLists, linksMax, listGranules, makeLists } from '../graph/node-links.ts';
+import { freeLists, linksMax, listGranules, makeLists, moveLists, redirectLinks } from '../graph/node-links.ts';
 import { decodeVector, encodeVector, normalize, vectorBytes } from '../graph/vector-form.ts';
 import { GraphWord, VectorGraph } from '../graph/vector-graph.ts';
 import { floatAt, layerOf, nameAt, nodeBytes, NodeWord, setFloatAt, setIdAndLayer, vectorOffset } from '../graph/vector-node.ts';
@@ -104,6 +105,27 @@ export class VectorSets implements ValueKind {
     if (matrix !== 0) arena.free(matrix, Purpose.value);
     arena.free(head, Purpose.value);
     return true;
+  }
+
+  /** A set stays as a whole while a search that has its addresses goes through it. */
+  moveHead(entry: number, mover: BlockMover): void {
+    if (!this.removed.areKept(valueAddress(this.arena, entry))) mover.moveAt(entry * 2 + 1);
+  }
+
+  /** The positions are the ranks of the elements. */
+  moveSome(entry: number, mover: BlockMover, rank: number): number {
+    const { arena } = this;
+    const head = valueAddress(arena, entry);
+    const [names, start] = [head * 2 + HeadWord.names, head * 2 + HeadWord.graph + GraphWord.entry];
+    if (this.removed.areKept(head) || this.names.moveSome(names, mover, rank) === moveEnd) return moveEnd;
+    if (rank === 0) mover.moveAt(head * 2 + HeadWord.matrix);
+    const old = this.at(entry, rank);
+    const node = this.names.moveRecord(names, mover, this.cursor);
+    if (node !== old) redirectLinks(arena, node, old);
+    if (arena.i32[start] === old) arena.i32[start] = node;
+    mover.moveAt(node * 2 + NodeWord.attribute);
+    moveLists(arena, node, mover);
+    return rank + 1;
   }
 
   usedBytes(entry: number): number {

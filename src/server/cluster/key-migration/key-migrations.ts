@@ -2,7 +2,7 @@
  * Moves keys to other servers for MIGRATE. The caller has locked the keys in the door, so they stay as they are from
  * DUMP to DEL, except that they may expire, while the shards go on with everything else.
  *
- *   DUMP here -> RESTORE there -> its replies -> DEL here of those that were taken
+ *   DUMP here -> RESTORE there -> its replies -> BLESS there, for keys with a mark -> DEL here of those that were taken
  *
  * Whatever fails, a key is deleted here only when the other server has said that it has it; when that is not known, it
  * stays here, and its copy there may be replaced by the next attempt, as in Redis. Other than in Redis, AUTH and SELECT
@@ -33,6 +33,7 @@ interface DumpedKey {
   /** Milliseconds since 1970, or -1. */
   readonly expiryMs: number;
   readonly payload: Uint8Array;
+  readonly isBlessed: boolean;
 }
 
 /** The outcome of one attempt to send the keys. */
@@ -73,7 +74,7 @@ export class KeyMigrations {
   }
 
   async move(db: number, request: MigrateRequest): Promise<MigrateOutcome> {
-    const client = new InternalClient(this.#server.door, { db });
+    const client = new InternalClient(this.#server.door, { db, keepsErrors: true });
     try {
       const dumped = await dump(client, request.keys);
       if (dumped.length === 0) return { kind: 'no-key' };
@@ -86,7 +87,7 @@ export class KeyMigrations {
       const { accepted, error } = attempt;
       // A replica that deleted keys by itself would differ from its primary, and yet count as in sync.
       if (sync.isOn && sync.primary === undefined) return { kind: 'failed', text: readOnlyReplica };
-      if (!request.copies && accepted.length > 0) await client.execute(encodeRequest('DEL', ...accepted));
+      if (!request.copies && accepted.length > 0) checked(await client.execute(encodeRequest('DEL', ...accepted)));
       return error === '' ? { kind: 'moved' } : { kind: 'failed', text: error };
     } catch (error) {
       if (isDefect(error)) throw error;
@@ -121,7 +122,7 @@ export class KeyMigrations {
     if (this.#isStopped) target.close();
     try {
       const failed = (await prepare(target, request)) ?? (await this.#checkDestination(target, request));
-      return failed ?? (await this.#send(target, request, dumped));
+      return failed ?? (await this.#bless(target, request, dumped, await this.#send(target, request, dumped)));
     } catch (error) {
       // Replies may still come that nobody waits for.
       target.close();
@@ -171,16 +172,55 @@ export class KeyMigrations {
       mayRetry: failure !== '' && replies.length === 0 && !isTimeout,
     };
   }
+
+  /**
+   * Gives the keys that the target has taken their marks against eviction, which no payload has. A key whose mark
+   * fails stays here, unless the target has no BLESS at all.
+   */
+  async #bless(target: Target, request: MigrateRequest, dumped: readonly DumpedKey[], sent: Attempt): Promise<Attempt> {
+    const taken = new Set(sent.accepted);
+    const keys = dumped.filter(({ key, isBlessed }) => isBlessed && taken.has(key)).map(({ key }) => key);
+    if (keys.length === 0) return sent;
+    const asking = this.#server.cluster === undefined ? [] : [encodeRequest('ASKING')];
+    const commands = keys.flatMap((key) => [...asking, encodeRequest('BLESS', 'SET', key, 'NO-EVICT')]);
+    const { replies } = target.isOpen
+      ? await target.exchange(Buffer.concat(commands), commands.length, request.timeoutMs)
+      : { replies: [] };
+    if (replies.length < commands.length) target.close();
+    const step = asking.length + 1;
+    let { error } = sent;
+    for (const [i, key] of keys.entries()) {
+      const reply = replies[i * step + asking.length];
+      if (typeof reply === 'number' || isUnknownCommand(reply)) continue;
+      taken.delete(key);
+      const refusal = replies.slice(i * step, (i + 1) * step).find((each) => each instanceof Error);
+      error ||= refusal === undefined ? clusterErrors.migrateReading : clusterErrors.targetError(refusal.message);
+    }
+    return { accepted: [...taken], error, mayRetry: false };
+  }
 }
 
-/** Returns those keys that exist, with their values and expiries. */
+/** Returns those keys that exist, with their values, expiries and marks. */
 async function dump(client: InternalClient, keys: readonly Uint8Array[]): Promise<DumpedKey[]> {
-  const requests = keys.flatMap((key) => [encodeRequest('PEXPIRETIME', key), encodeRequest('DUMP', key)]);
+  const requests = keys.flatMap((key) =>
+    [encodeRequest('PEXPIRETIME', key), encodeRequest('BLESS', 'GET', key), encodeRequest('DUMP', key)]);
   const replies = await client.executeAll(Buffer.concat(requests));
   return keys.flatMap((key, i) => {
-    const payload = replies[i * 2 + 1] as Uint8Array | null;
-    return payload === null ? [] : [{ key, expiryMs: replies[i * 2] as number, payload }];
+    const [expiryMs, marks, payload] = replies.slice(i * 3, i * 3 + 3);
+    // BLESS GET fails for a key that does not exist.
+    if (checked(payload) === null) return [];
+    const isBlessed = (checked(marks) as unknown[]).length > 0;
+    return [{ key, expiryMs: checked(expiryMs) as number, payload: payload as Uint8Array, isBlessed }];
   });
+}
+
+function isUnknownCommand(reply: unknown): boolean {
+  return reply instanceof Error && reply.message.startsWith('ERR unknown command');
+}
+
+function checked(reply: unknown): unknown {
+  if (reply instanceof Error) throw new Error(reply.message);
+  return reply;
 }
 
 /** Authenticates and selects the database, where needed. Returns what failed, or undefined. */

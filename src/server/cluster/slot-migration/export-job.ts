@@ -11,12 +11,11 @@ import type { ExportOutput, ExportParts, ExportState } from '../../../cluster/mi
 import type { Answer, SourceMessage } from '../../../cluster/migration/message.ts';
 import type { MoveChange } from '../../../cluster/migration/moves.ts';
 import { watchExport } from '../../../cluster/migration/watch.ts';
-import type { NodeInfo } from '../../../cluster/node-info.ts';
 import { maxEpoch } from '../../../cluster/state.ts';
 import { destinationOf } from '../../../cluster/sync/holding.ts';
 import type { JobView } from '../../../commands/call/moves.ts';
 import { ExportStream } from './export-stream.ts';
-import type { JobHost } from './job.ts';
+import type { JobHost, Peer } from './job.ts';
 import { MigrationLink } from './migration-link.ts';
 import { internalError, takeStep } from './task-steps.ts';
 import type { TaskLink } from './task-link.ts';
@@ -35,6 +34,7 @@ export class ExportJob {
   readonly createdMs: number;
   readonly #host: JobHost;
   #link: TaskLink | undefined;
+  #login: Peer['login'];
   /** Whether the destination is a Valkey, which is found out by what it answers first. */
   #isToValkey = false;
   #startedMs = 0;
@@ -51,6 +51,8 @@ export class ExportJob {
   /** Whether the shards have executed everything that came before the pause. */
   #isBarrierPassed = false;
   #pausedAtMs = 0;
+  /** The number of keys in the slots when the shards passed that barrier. */
+  #pausedKeyCount = 0;
   isTrimmed = false;
   #isRunning = false;
   #hasStumbled = false;
@@ -63,8 +65,10 @@ export class ExportJob {
     this.#shown = task.state;
   }
 
-  static begin(host: JobHost, parts: ExportParts): ExportJob {
-    return new ExportJob(host, new ExportTask(parts), host.now());
+  static begin(host: JobHost, parts: ExportParts, login?: Peer['login']): ExportJob {
+    const job = new ExportJob(host, new ExportTask(parts), host.now());
+    job.#login = login;
+    return job;
   }
 
   static restore(host: JobHost, parts: ExportParts, role: 'granted' | 'trimming'): ExportJob {
@@ -254,9 +258,12 @@ export class ExportJob {
     const { term, state } = this.#host.cluster;
     const link = this.#link;
     const isDecisive = message.kind === 'take' || message.kind === 'done';
+    const sent = message.kind === 'take'
+      ? { ...message, keys: { least: await this.#host.countKeys(this.task.ranges), most: this.#pausedKeyCount } }
+      : message;
     if (isDecisive && this.#host.cluster.isSaving) await this.#host.cluster.saved();
     if (term !== undefined && isDecisive && !await term.commit()) return;
-    if (link === this.#link) link?.send(message, state.myId, this.task.ranges);
+    if (link === this.#link) link?.send(sent, state.myId, this.task.ranges);
   }
 
   #keep(change: MoveChange): string | undefined {
@@ -270,7 +277,8 @@ export class ExportJob {
   /** Connects to the destination. `onReady` is called once it can be asked. */
   #connect(onReady: (nowMs: number) => void = (nowMs) => this.task.linked(nowMs)): void {
     const { cluster } = this.#host;
-    const peer = cluster.state.nodes.get(destinationOf(cluster.state, this.task.id, this.task.peerId));
+    const node = cluster.state.nodes.get(destinationOf(cluster.state, this.task.id, this.task.peerId));
+    const peer = node && { ...node, login: this.#login };
     const fail = (reason: string): void => this.#run((nowMs) => this.task.unlinked(nowMs, reason));
     if (peer === undefined) {
       queueMicrotask(guarded(this.#fail, () => fail('the other node is not known')));
@@ -307,7 +315,7 @@ export class ExportJob {
     }
   }
 
-  async #awaitValkeyReplicas(destination: NodeInfo): Promise<void> {
+  async #awaitValkeyReplicas(destination: Peer): Promise<void> {
     const reason = await awaitValkeyReplicas(this.#host, destination);
     const answer: Answer = reason === undefined ? { kind: 'ok' } : { kind: 'aborted', reason };
     this.#run((nowMs) => this.task.answered(nowMs, 'sync', answer));
@@ -344,7 +352,7 @@ export class ExportJob {
     this.#pausedAtMs = this.#host.now();
     this.#host.settle();
     await this.#host.server.door.alone.ended();
-    await this.#host.server.order(() => ({ order: 'hello' }));
+    this.#pausedKeyCount = await this.#host.countKeys(this.task.ranges);
     this.#isBarrierPassed = this.task.isHandingOver;
     this.pump(true);
   }

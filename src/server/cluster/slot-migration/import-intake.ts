@@ -99,6 +99,7 @@ export class ImportIntake {
     this.#client.close();
     this.#waiting.length = this.#waitingBytes = this.#waitingCommands = 0;
     this.#follow();
+    void Promise.resolve(this.#executing).then(() => this.#client.afterShards(() => this.#stream.free()));
   }
 
   /** Pieces that have been read already may come behind a whole batch. To hold their answers back costs copies. */
@@ -139,6 +140,7 @@ export class ImportIntake {
         if (lack !== undefined) throw new Error(lack);
         await applyPiece(server, this.#client, piece);
       }
+      this.#stream.rest();
       if (!this.#isClosed) await this.#host.keepPace(importWaitingBytesMax);
     } catch (error) {
       this.#fail((error as Error).message);

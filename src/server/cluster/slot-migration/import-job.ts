@@ -6,7 +6,7 @@
 import { Setting } from '../../../channel/control.ts';
 import { ImportTask } from '../../../cluster/migration/import-task.ts';
 import type { ImportOutput, ImportState } from '../../../cluster/migration/import-task.ts';
-import type { Answer, SourceMessage } from '../../../cluster/migration/message.ts';
+import { type Answer, type KeyBounds, otherKeyCount, type SourceMessage } from '../../../cluster/migration/message.ts';
 import { printRanges } from '../../../cluster/migration/ranges.ts';
 import type { Range } from '../../../cluster/migration/ranges.ts';
 import { areOwned, finishSync, watchImport } from '../../../cluster/migration/watch.ts';
@@ -53,6 +53,8 @@ export class ImportJob {
   #failure = '';
   #shown: ImportState | undefined;
   #flushes = 0;
+  /** What the source has told with its grant. */
+  #expectedKeys: KeyBounds | undefined;
   /** Whether the source is not to be asked again: the slots are no longer its own, this node has become a replica, or a defect was met. */
   #isVoid = false;
   #isDropping = false;
@@ -104,6 +106,7 @@ export class ImportJob {
     if (executing !== undefined) return executing.then(() => this.receive(session, message));
     if (linkOpeners.includes(message.kind)) this.#session = session;
     else if (session !== this.#session) return Promise.resolve(outdated);
+    if (message.kind === 'take') this.#expectedKeys = message.keys;
     const answer = new Promise<Answer>((resolve) => { this.#waiting.push({ to: message.kind, session, resolve }); });
     this.#run((nowMs, task) => {
       if (message.kind === 'establish') task.open(nowMs);
@@ -321,7 +324,7 @@ export class ImportJob {
   async #sync(): Promise<void> {
     const synced = this.task;
     try {
-      await this.#host.sync();
+      await Promise.all([this.#host.sync(), synced?.state === 'syncing' ? this.#expectKeys() : undefined]);
       await this.#host.replicate(synced?.state === 'syncing');
     } catch (error) {
       if (this.task === synced) this.#run((_, task) => task.broken((error as Error).message));
@@ -333,6 +336,17 @@ export class ImportJob {
       if (this.#flushCount !== this.#flushes) task.broken('a database was flushed');
       finishSync(task, cluster, nowMs);
     });
+  }
+
+  /**
+   * Rejects unless this node has as many keys as the source, whatever may have changed them behind the import's back.
+   */
+  async #expectKeys(): Promise<void> {
+    if (this.#expectedKeys === undefined) return;
+    const { least, most } = this.#expectedKeys;
+    const count = await this.#host.countKeys(this.ranges);
+    if (count >= least && count <= most) return;
+    throw new Error(otherKeyCount(count, count < least ? least : most));
   }
 
   async #drop(): Promise<void> {

@@ -1,7 +1,13 @@
 /** What the jobs of a migration need of the node, on either side. */
 import type { ClusterNode } from '../../../cluster/cluster-node.ts';
 import type { Range } from '../../../cluster/migration/ranges.ts';
+import type { NodeInfo } from '../../../cluster/node-info.ts';
 import type { Host } from '../../host.ts';
+
+/**
+ * The other node of a migration. `login` is the AUTH command that an operator has given for it, a character for a byte.
+ */
+export type Peer = NodeInfo & { readonly login?: readonly string[] | undefined };
 
 export interface JobHost {
   readonly server: Host;
@@ -13,6 +19,8 @@ export interface JobHost {
   insist<Result>(action: () => Promise<Result>): Promise<Result | undefined>;
   /** Sets the marks and holds of slots anew, as the states of all tasks require. Called when a task has taken a step. Never throws. */
   readonly settle: () => void;
+  /** Counts the keys of slots, behind all commands so far. */
+  countKeys(ranges: readonly Range[]): Promise<number>;
   /** Syncs everything that was executed so far, if there is a log. */
   sync(): Promise<void>;
   /** How long a destination's replicas are waited for. */

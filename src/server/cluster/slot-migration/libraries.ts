@@ -1,6 +1,6 @@
 /**
  * Function libraries move with slots. As in Redis, they replace those of the same name at the destination. A source
- * sends them among its data. From Valkey and earlier releases, which do not, the destination fetches them.
+ * sends them among its data. From Valkey, which does not, the destination fetches them.
  */
 import type { NodeInfo } from '../../../cluster/node-info.ts';
 import { binaryValueOf, errorOf } from '../../../forward/replies.ts';

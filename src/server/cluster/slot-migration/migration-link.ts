@@ -5,7 +5,7 @@
  *   DATA task shard bytes                  +OK         a piece of the shard's tap
  *   SYNC task LIBRARIES                    +OK         the word says that DATA has the function libraries too
  *   ALIVE, DONE task                       +OK
- *   TAKE task epoch                        +TAKEN epoch
+ *   TAKE task epoch least most             +TAKEN epoch    the bounds of the number of keys
  *   OUTCOME task                           +TAKEN epoch
  *   ABORT task reason                      +OK
  *   REQUEST task destination start end …   +OK         to the source: begin this task
@@ -24,8 +24,7 @@ const lineEnd = Buffer.from('\r\n');
 export class MigrationLink extends TaskLink {
   send(message: SourceMessage, myId: string, ranges: readonly Range[]): void {
     const { kind } = message;
-    const words = kind === 'establish' ? [myId, ...bounds(ranges)] : kind === 'take' ? [String(message.epoch)] : kind === 'abort' ? [message.reason] : [];
-    this.#tell(kind, kind === 'sync' ? ['LIBRARIES'] : words, (answer, text) => {
+    this.#tell(kind, kind === 'establish' ? [myId, ...bounds(ranges)] : wordsOf(message), (answer, text) => {
       if ((kind === 'establish' || kind === 'outcome') && this.hooks.onForeign !== undefined && text === syntaxError) {
         this.close();
         return this.hooks.onForeign(kind);
@@ -65,6 +64,13 @@ export class MigrationLink extends TaskLink {
       then(parseAnswer(text, error !== undefined), text);
     });
   }
+}
+
+function wordsOf(message: SourceMessage): string[] {
+  if (message.kind === 'sync') return ['LIBRARIES'];
+  if (message.kind === 'abort') return [message.reason];
+  if (message.kind !== 'take') return [];
+  return [message.epoch, ...(message.keys === undefined ? [] : [message.keys.least, message.keys.most])].map(String);
 }
 
 /** Returns undefined for a reply that says nothing about the task. */

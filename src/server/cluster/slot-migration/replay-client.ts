@@ -13,6 +13,7 @@ import { ReplayConnection } from './replay-connection.ts';
 
 /** How the answer to a write begins that was not executed because the logs cannot be written. */
 const unsaved = 'MISCONF ';
+const shardsPollMs = 100;
 
 export class ReplayClient {
   readonly #door: Door;
@@ -34,9 +35,9 @@ export class ReplayClient {
     const addresses = addressesOf({ ...primary } as Socket, primary === undefined ? 'unix' : 'tcp', 'internal');
     const connection = (this.#connection = new ReplayConnection(addresses, {
       isAnswered: () => session.replies.isSettled && !session.wait.isAlone,
-      onError: (error, isInner) => {
+      onError: (error) => {
         if (onError !== undefined && !error.message.startsWith(unsaved)) onError(error);
-        else if (onError !== undefined || !isInner) this.#failure ||= error.message;
+        else this.#failure ||= error.message;
       },
       onProgress: () => this.#look(),
       onClose: () => this.onClose(),
@@ -104,6 +105,13 @@ export class ReplayClient {
   close(): void {
     this.#connection.closeNow();
     this.#done?.();
+  }
+
+  /** Calls `action` once shards have ended the commands of this closed client. After a defect that is never known. */
+  afterShards(action: () => void): void {
+    const { owed } = this.#session.replies;
+    if (owed === 0) action();
+    else if (owed < Infinity) setTimeout(() => this.afterShards(action), shardsPollMs);
   }
 
   /** Whether nothing more will come: all is answered, or the door has closed the session, as it does when an answer would not be true. */

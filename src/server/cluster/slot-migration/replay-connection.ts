@@ -7,8 +7,8 @@ import { Output } from '../../../socket/output.ts';
 export interface ReplayHooks {
   /** Whether every command so far has been answered, so that the output ends with a whole reply. */
   readonly isAnswered: () => boolean;
-  /** `isInner`: the error is an element of a transaction's reply. */
-  readonly onError: (error: Error, isInner: boolean) => void;
+  /** Also called for an error among the elements of a reply, such as a transaction's. */
+  readonly onError: (error: Error) => void;
   /** Called when replies have come, and at the end. */
   readonly onProgress: () => void;
   readonly onClose: () => void;
@@ -58,9 +58,9 @@ class ErrorFinder extends Output {
   constructor(hooks: ReplayHooks) {
     super(pool);
     this.#hooks = hooks;
-    const returnError = (error: Error): void => hooks.onError(error, false);
+    const returnError = hooks.onError;
     const returnReply = (reply: unknown): void => {
-      if (Array.isArray(reply)) for (const part of reply) if (part instanceof Error) hooks.onError(part, true);
+      if (Array.isArray(reply)) for (const part of reply) if (part instanceof Error) hooks.onError(part);
     };
     this.#parser = new RedisParser({ returnBuffers: true, returnReply, returnError, returnFatalError: returnError });
   }

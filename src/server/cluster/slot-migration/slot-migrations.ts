@@ -21,6 +21,7 @@ import * as clusterErrors from '../../../protocol/cluster-errors.ts';
 import type { Session } from '../../../door/clients/session.ts';
 import { dropSlots } from '../drop-slots.ts';
 import type { Host } from '../../host.ts';
+import { carryOut } from '../../persistence/carry-out.ts';
 import { awaitReplicas } from '../../replication/await-replicas.ts';
 import { ExportJob } from './export-job.ts';
 import { ImportJob } from './import-job.ts';
@@ -117,8 +118,8 @@ export class SlotMigrations implements JobHost {
     const wanted = readExports(this.cluster.state, words, this.#exports.filter(({ task }) => !task.isOver).map(({ task }) => task));
     if (typeof wanted === 'string') return wanted;
     if (wanted.some(({ nodeId }) => this.cluster.isRedis(nodeId))) return clusterErrors.migrationWithRedis;
-    for (const { ranges, nodeId } of wanted) {
-      this.#exports.push(ExportJob.begin(this, { id: randomHexId(), peerId: nodeId, ranges, limits: this.#limits }));
+    for (const { ranges, nodeId, login } of wanted) {
+      this.#exports.push(ExportJob.begin(this, { id: randomHexId(), peerId: nodeId, ranges, limits: this.#limits }, login));
     }
     this.#keepTicking();
     this.#startNext();
@@ -271,6 +272,11 @@ export class SlotMigrations implements JobHost {
     this.#hold();
     this.#startNext();
   });
+
+  async countKeys(slots: readonly Range[]): Promise<number> {
+    const counts = await carryOut(this.server, () => ({ order: 'count-keys', slots }));
+    return counts.reduce((sum: number, count) => sum + (count as number), 0);
+  }
 
   async sync(): Promise<void> {
     const { persistence } = this.server;

@@ -3,14 +3,14 @@ import { guarded } from '../../../base/guarded.ts';
 import { idQuestion } from '../../../protocol/node-identity.ts';
 import type { Answer, SourceMessage } from '../../../cluster/migration/message.ts';
 import type { Range } from '../../../cluster/migration/ranges.ts';
-import type { NodeInfo } from '../../../cluster/node-info.ts';
 import { Link, noPassword } from '../../../forward/link.ts';
 import { errorOf, valueOf } from '../../../forward/replies.ts';
 import { encodeWords } from '../../../protocol/encode-request.ts';
 import type { BusLink } from '../../../socket/bus-link.ts';
-import { connectToNode, loginWords } from '../../../socket/node-connection.ts';
+import { connectToNode } from '../../../socket/node-connection.ts';
 import { expectNode } from '../expect-node.ts';
-import type { JobHost } from './job.ts';
+import type { JobHost, Peer } from './job.ts';
+import { loginAt } from './question-link.ts';
 
 export interface LinkHooks {
   /** Called once the other node can be asked. */
@@ -27,19 +27,27 @@ export interface LinkHooks {
 }
 
 export abstract class TaskLink {
+  protected readonly host: JobHost;
+  protected readonly peer: Peer;
   protected readonly taskId: string;
   protected readonly hooks: LinkHooks;
   protected readonly link: Link;
   /** Takes the commands that get no reply. */
   protected readonly socket: BusLink;
+  /** Whether the node logs in as another user than `default`. */
+  protected readonly hasOwnUser: boolean;
   #isOver = false;
 
   /** Connects. Throws what is wrong with the certificates. */
-  constructor({ server, cluster }: JobHost, { id, ip, port, tlsPort }: NodeInfo, taskId: string, hooks: LinkHooks) {
-    const { values } = server.config;
-    const login = loginWords(values);
+  constructor(host: JobHost, peer: Peer, taskId: string, hooks: LinkHooks) {
+    const { cluster, server: { config: { values } } } = host;
+    const { id, ip, port, tlsPort } = peer;
+    const login = loginAt(peer, values);
+    this.host = host;
+    this.peer = peer;
     this.taskId = taskId;
     this.hooks = hooks;
+    this.hasOwnUser = login.length > 2;
     this.socket = connectToNode(values, ip, values['tls-cluster'] ? tlsPort || port : port || tlsPort, this.step(() => {
       if (login.length > 0) this.ask(login, (_, error) => { if (error !== undefined && !noPassword.test(error)) this.link.close(error); });
       // Another node would answer that it has not taken the slots, which the one that is meant may have.
@@ -51,7 +59,7 @@ export abstract class TaskLink {
     this.link = Link.over(this.socket, ip, hooks.onDefect);
     const onLinkEnd = this.step((reason: string | undefined) => {
       this.#isOver = true;
-      hooks.onEnd(reason ?? 'the connection was lost');
+      hooks.onEnd(this.explain(reason ?? 'the connection was lost'));
     });
     this.link.owner = { onLinkEnd };
   }
@@ -64,6 +72,11 @@ export abstract class TaskLink {
   close(): void {
     this.#isOver = true;
     this.socket.closeAfterSending();
+  }
+
+  /** Adds what is known about the cause to the reason for the link's end. */
+  protected explain(reason: string): string {
+    return reason;
   }
 
   protected ask(words: readonly (string | Uint8Array)[], then: (reply: Buffer, error: string | undefined) => void): void {

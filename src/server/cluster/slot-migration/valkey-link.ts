@@ -10,12 +10,13 @@
  *
  * What has become of a grant is read from the destination's list of migrations and from its own line in CLUSTER NODES.
  */
-import type { Answer, SourceMessage } from '../../../cluster/migration/message.ts';
+import { type Answer, otherKeyCount, type SourceMessage } from '../../../cluster/migration/message.ts';
 import { parseRanges, type Range, slotsOfRanges } from '../../../cluster/migration/ranges.ts';
 import { valueOf } from '../../../forward/replies.ts';
 import { encodeRequest } from '../../../protocol/encode-request.ts';
 import { ReceivedStream } from '../../../replication/received-stream.ts';
 import { bounds, TaskLink } from './task-link.ts';
+import { countValkeyKeys } from './valkey-keys.ts';
 
 const nothing = Buffer.alloc(0);
 /** Marks keys here. Valkey has no such command, and would end the migration with the first one. */
@@ -25,9 +26,15 @@ export class ValkeyLink extends TaskLink {
   /** What has come of each shard's tap, whose pieces may end within a command. */
   readonly #streams = new Map<number, ReceivedStream>();
   #isEstablished = false;
+  /** The slots that are granted, and how many keys the destination must have in them. */
+  #grant: { readonly ranges: readonly Range[]; readonly leastKeys: number } | undefined;
+  /** The destination's answer to RESTORE, if the node's user may not run that there. */
+  #restoreRefusal: string | undefined;
 
   /** The destination learns of an abort by the end of the connection. It keeps nothing that it would have to forget when the task is done. */
-  send({ kind }: SourceMessage, myId: string, ranges: readonly Range[]): void {
+  send(message: SourceMessage, myId: string, ranges: readonly Range[]): void {
+    const { kind } = message;
+    if (kind === 'take') this.#grant = { ranges, leastKeys: message.keys?.least ?? 0 };
     if (kind === 'establish') this.#establish(myId, ranges);
     else if (kind === 'alive' && this.#isEstablished) this.#say('ACK');
     else if (kind === 'sync') this.#say('SNAPSHOT-EOF');
@@ -45,7 +52,19 @@ export class ValkeyLink extends TaskLink {
     this.socket.send(nothing, this.step(() => this.hooks.onApplied(bytes.length)));
   }
 
+  /** Valkey ends the connection at a command that it refuses, and does not say why. */
+  protected override explain(reason: string): string {
+    if (this.#restoreRefusal === undefined) return reason;
+    return `${reason}; all values but strings need RESTORE, to which the destination answers: ${this.#restoreRefusal}`;
+  }
+
   #establish(myId: string, ranges: readonly Range[]): void {
+    // Permissions are checked before the payload, which is not valid.
+    if (this.hasOwnUser) {
+      this.ask(['RESTORE', '', '0', ''], (_, error) => {
+        if (error?.startsWith('NOPERM') === true) this.#restoreRefusal = error;
+      });
+    }
     this.ask(['CLUSTER', 'SYNCSLOTS', 'ESTABLISH', 'SOURCE', myId, 'NAME', this.taskId, 'SLOTSRANGE', ...bounds(ranges)], (_, error) => {
       if (error !== undefined) return this.hooks.onAnswer('establish', { kind: 'aborted', reason: error });
       this.#isEstablished = true;
@@ -61,9 +80,20 @@ export class ValkeyLink extends TaskLink {
       const word = String((valueOf(message) as readonly unknown[])[2]).toUpperCase();
       this.hooks.onApplied(0);
       if (word === 'REQUEST-PAUSE') this.hooks.onAnswer('sync', { kind: 'ok' });
-      else if (word === 'REQUEST-FAILOVER') this.#say('FAILOVER-GRANTED');
+      else if (word === 'REQUEST-FAILOVER') this.#grantIfWhole();
     });
     Object.assign(this.link.owner!, { takesArraysForMessages: isWanted, onMessage });
+  }
+
+  /** The destination has applied everything by now. Without the last word it never takes the slots. */
+  #grantIfWhole(): void {
+    if (this.#grant === undefined) return;
+    const { ranges, leastKeys } = this.#grant;
+    const decide = this.step((count: number | undefined) => {
+      if (count === undefined || count >= leastKeys) return this.#say('FAILOVER-GRANTED');
+      return this.hooks.onAnswer('take', { kind: 'aborted', reason: otherKeyCount(count, leastKeys) });
+    });
+    countValkeyKeys(this.host, this.peer, ranges).then(decide, this.hooks.onDefect);
   }
 
   #say(word: string): void {

@@ -4,17 +4,16 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { findLaggingReplica, type ReplicaLink } from '../../../cluster/migration/replicas.ts';
-import type { NodeInfo } from '../../../cluster/node-info.ts';
 import { errorOf, valueOf } from '../../../forward/replies.ts';
 import { encodeRequest } from '../../../protocol/encode-request.ts';
-import type { JobHost } from './job.ts';
+import type { JobHost, Peer } from './job.ts';
 import { openQuestionLink } from './question-link.ts';
 
 const question = encodeRequest('INFO', 'replication');
 const askAgainMs = 100;
 
 /** Resolves with why the migration has to fail, or with undefined once the replicas have what `destination` has now. */
-export async function awaitValkeyReplicas(host: JobHost, destination: NodeInfo): Promise<string | undefined> {
+export async function awaitValkeyReplicas(host: JobHost, destination: Peer): Promise<string | undefined> {
   if (host.cluster.electableReplicas(destination.id).length === 0) return undefined;
   let refusal = 'it does not answer';
   const link = openQuestionLink(host, destination, (reason) => (refusal = reason ?? refusal));

@@ -51,6 +51,7 @@ export class ValkeySource {
         this.#waitingBytes -= length;
         if (this.#waitingBytes <= waitingBytesMax) this.#session.connection.reading = true;
       }
+      this.#stream.rest();
       // What is left is the beginning of a command, however large.
       this.#session.connection.reading = true;
     } catch (error) {

@@ -3,7 +3,7 @@
  * of a turn share records, and statistics count plain bytes.
  */
 import { writeSync } from 'node:fs';
-import { type Chunk, largeBytes } from '../../chunk-pool.ts';
+import { type Chunk, largeBytes, mediumBytes } from '../../chunk-pool.ts';
 import type { WireConnection } from '../wire-connection.ts';
 import { type OutputWire, WireOutput } from '../wire-output.ts';
 import { recordBytes, type TlsSession } from './tls-session.ts';
@@ -56,7 +56,8 @@ export class TlsOutput extends WireOutput {
   /** Returns a chunk of encrypted bytes. */
   protected override takeChunk(): Chunk {
     const tls = this.#tls;
-    const chunk = this.pool.take(Math.min(this.pendingBytes + overheadBytes, largeBytes));
+    const bytesMax = this.hasShared ? mediumBytes : largeBytes;
+    const chunk = this.pool.take(Math.min(this.pendingBytes + overheadBytes, bytesMax));
     chunk.used = 0;
     do {
       if (tls.outputBytes === 0) this.#encryptRecord();

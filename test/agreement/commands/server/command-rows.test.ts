@@ -9,13 +9,13 @@ import { hasReference } from '../../../support/redis-binary.ts';
 import { decodeReply, type Reply } from '../../../support/resp-reply.ts';
 import { askCommandRows, commandLines, readCommandRows } from './command-rows.ts';
 
-/** The parts of our line that differ, by the command's name. */
-const deliberate: Readonly<Record<string, RegExp>> = {
-  // Both may come where a key does, so that a search for the word may find too little.
-  ...Object.fromEntries(['georadius', 'georadiusbymember', 'xread', 'xreadgroup'].map((name) => [name, / incomplete/g])),
-  // A node tells of its cluster also while it loads its data.
-  ...Object.fromEntries(['count-failure-reports', 'info', 'keyslot', 'links', 'myid', 'myshardid', 'nodes', 'replicas', 'slaves'].map((name) => [`cluster|${name}`, /loading /g])),
-};
+/**
+ * The parts of our line that differ, by the command's name. A word may come where a key does, so that a search for it
+ * may find too little.
+ */
+const deliberate: Readonly<Record<string, RegExp>> = Object.fromEntries(
+  ['georadius', 'georadiusbymember', 'xread', 'xreadgroup'].map((name) => [name, / incomplete/g]),
+);
 
 it('describes every command as the reference does', () => {
   const recorded = readCommandRows();

@@ -13,6 +13,7 @@ import { connect, startRedis, startSubject } from '../../../support/start-server
 import { seed } from '../../../unit/base/seed.ts';
 
 const grammar = { productions: stream, weightSum: stream.reduce((sum, { weight }) => sum + weight, 0) };
+const FOOTER_BYTES = 10;
 const KEYS = ['s0', 's1', '{t}s', '{t}s2'];
 const GROUPS = ['g', 'h', 'group with spaces', '', '12'];
 
@@ -29,7 +30,11 @@ test.runIf(hasRedis())(`random streams are dumped and restored both ways (TEST_S
         const payload = bulkOf(await from.callRaw('DUMP', key));
         expect([key, await to.call('RESTORE', 'copy', 0, payload, 'REPLACE')]).toEqual([key, 'OK']);
         const again = bulkOf(await to.callRaw('DUMP', 'copy'));
-        expect([key, again.toString('latin1')]).toEqual([key, payload.toString('latin1')]);
+        const value = again.toString('latin1', 0, again.length - FOOTER_BYTES);
+        expect([key, value]).toEqual([key, payload.toString('latin1', 0, value.length)]);
+        // Redis passes over the times at which consumers were active, which follow our value.
+        const behind = payload.toString('hex', value.length, payload.length - FOOTER_BYTES);
+        expect(behind).toMatch(from === ours ? /^(ff(.{16}){2,})?$/ : /^$/);
       }
       await Promise.all([theirs, ours].map(async (client) => await client.pipelineRaw(GROUPS.map((group) => ['XGROUP', 'DESTROY', 'copy', group]))));
       expect([key, await ours.call('DUMP', 'copy')]).toEqual([key, await theirs.call('DUMP', 'copy')]);

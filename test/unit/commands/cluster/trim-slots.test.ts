@@ -1,16 +1,16 @@
 /** TRIMSLOTS: errors are those of Redis 8.6. */
 import { afterEach, expect, test } from 'vitest';
-import { Setting, SlotAccess } from '../../../../src/channel/control.ts';
+import { Setting, SlotClaim } from '../../../../src/channel/control.ts';
 import { CommandBench } from '../command-bench.ts';
 import { play } from '../play.ts';
 
 const bench = new CommandBench({ shards: 3 });
-const { settings, slotAccess } = bench.control;
+const { settings, slotClaims } = bench.control;
 afterEach(() => bench.checkAndFlush());
 
 test('removes the keys of slots that belong to others', () => {
   settings[Setting.clusterEnabled] = 1;
-  slotAccess.fill(SlotAccess.none);
+  slotClaims.fill(SlotClaim.none);
   // The slots of the keys are 15495, 3300 and 7365.
   expect(play(bench, `
     SET a 1                              -> +OK
@@ -24,7 +24,7 @@ test('removes the keys of slots that belong to others', () => {
 
 test('leaves slots of the node alone, but for what its primary says', () => {
   settings[Setting.clusterEnabled] = 1;
-  slotAccess.fill(SlotAccess.all);
+  slotClaims.fill(SlotClaim.owned);
   expect(play(bench, `
     SET b 1                              -> +OK
     TRIMSLOTS RANGES 1 3300 3301         -> -ERR the slot 3300 is served by this node
@@ -34,6 +34,18 @@ test('leaves slots of the node alone, but for what its primary says', () => {
   bench.nowMs = 0;
   expect(play(bench, 'TRIMSLOTS RANGES 1 3300 3301 -> +OK => MULTI ; DEL b ; EXEC')).toEqual([]);
   bench.nowMs = nowMs;
+});
+
+test('neither it nor FLUSHSLOT empties a slot that is being imported', () => {
+  settings[Setting.clusterEnabled] = 1;
+  slotClaims.fill(SlotClaim.none);
+  slotClaims[3300] = SlotClaim.imported;
+  expect(play(bench, `
+    SET b 1                              -> +OK
+    TRIMSLOTS RANGES 1 0 16383           -> -ERR the slot 3300 is being imported by this node
+    CLUSTER FLUSHSLOT 3300               -> -ERR the slot 3300 is being imported by this node
+    EXISTS b                             -> :1
+  `)).toEqual([]);
 });
 
 test('refuses what makes no ranges', () => {

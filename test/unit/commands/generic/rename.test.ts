@@ -160,6 +160,18 @@ describe('MOVE', () => {
     expect(play(bench, 'MOVE k 1 -> :1 => 1:DEL k ; MULTI ; 1:SET k value ; DEL k ; EXEC')).toEqual([]);
   });
 
+  test('with REPLACE takes the place of a key, in effects that Redis knows', () => {
+    expect(play(bench, `
+      SET m old EX 100      -> +OK
+      MOVE m 1 REPLACE      -> :1
+      SET m new             -> +OK
+      MOVE m 1              -> :0
+      MOVE m 1 OTHER        -> -ERR wrong number of arguments for 'move' command   => nothing
+      MOVE m 1 replace      -> :1   => MULTI ; 1:SET m new ; DEL m ; EXEC
+      MOVE m 1 REPLACE      -> :0   => nothing
+    `)).toEqual([]);
+  });
+
   test('judges the database before the key', () => {
     expect(play(bench, `
       MOVE missing 1        -> :0

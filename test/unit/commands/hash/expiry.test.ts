@@ -268,9 +268,9 @@ describe('wrong arguments', () => {
       HSETEX h FIELDS 1 a                        -> ${arity('hsetex')}
       HGETEX h EX 1 PX 1 FIELDS 1 a              -> -ERR Only one of EX, PX, EXAT, PXAT or PERSIST arguments can be specified
       HGETEX h PERSIST EXAT 1 FIELDS 1 a         -> -ERR Only one of EX, PX, EXAT, PXAT or PERSIST arguments can be specified
-      HGETEX h KEEPTTL FIELDS 1 a                -> -ERR unknown argument
-      HGETEX h FNX FIELDS 1 a                    -> -ERR unknown argument
-      HSETEX h PERSIST FIELDS 1 a b              -> -ERR unknown argument
+      HGETEX h KEEPTTL FIELDS 1 a                -> -ERR unknown argument: KEEPTTL
+      HGETEX h FNX FIELDS 1 a                    -> -ERR unknown argument: FNX
+      HSETEX h PERSIST FIELDS 1 a b              -> -ERR unknown argument: PERSIST
       HSETEX h KEEPTTL PXAT 1 FIELDS 1 a b       -> -ERR Only one of EX, PX, EXAT, PXAT or KEEPTTL arguments can be specified
       HSETEX h FNX FXX FIELDS 1 a b              -> -ERR Only one of FXX or FNX arguments can be specified
       HSETEX h FXX FXX FIELDS 1 a b              -> -ERR Only one of FXX or FNX arguments can be specified

@@ -59,7 +59,10 @@ test.each(halfOf([
   expect(reply).not.toMatch(/^-/);
 });
 
-test.each(['SUNION numbers words', 'SDIFF table words', 'SINTER numbers words', 'SUNIONCARD 2 table words'])('%s leaves nothing behind', (command) => {
+test.each([
+  'SUNION numbers words', 'SDIFF table words', 'SINTER numbers words', 'SUNIONCARD 2 table words',
+  'SUNIONCARD 5 table words numbers a b', 'SUNIONCARD 5 words numbers table a b LIMIT 9', 'SDIFFCARD 7 table words words words numbers numbers numbers',
+])('%s leaves nothing behind', (command) => {
   let reply = oom;
   const bench = new CommandBench({ shards: 3 });
   for (let allowed = 0; reply === oom; allowed += nextStep(allowed)) {

@@ -52,14 +52,15 @@ describe('effects', () => {
     `)).toEqual([]);
   });
 
-  test('have no numbers that only redis-server 7.0 reads', () => {
+  test('have no numbers that Valkey refuses', () => {
     expect(play(new CommandBench(), `
       ZADD k CH 0x10 a -0X1p3 b 3 c 1e300 d -> :4 => ZADD k CH 16 a -8 b 3 c 1e+300 d
       ZADD k INCR 0x1 a           -> $2 17 => ZADD k 17 a
-      ZREMRANGEBYSCORE k 3 0x11   -> -ERR min or max is not a float    => nothing
+      ZREMRANGEBYSCORE k (3 0x11  -> :1    => ZREMRANGEBYSCORE k (3 17
+      ZREMRANGEBYSCORE k 1e299 1e999 -> :1 => ZREMRANGEBYSCORE k 1e+299 inf
       ZREMRANGEBYSCORE k -8 2     -> :1
       ZREMRANGEBYSCORE k 18 19    -> :0    => nothing
-      ZREMRANGEBYSCORE k 1 inf    -> :3
+      ZREMRANGEBYSCORE k 1 inf    -> :1    => ZREMRANGEBYSCORE k 1 inf
       EXISTS k                    -> :0    => nothing
     `)).toEqual([]);
   });

@@ -270,7 +270,7 @@ test('producers that send nothing any more are forgotten', () => {
 test('XINFO STREAM FULL counts what is pending for no consumer, and RESP3 has maps', () => {
   const bench = new CommandBench();
   for (const command of ['XADD s 1 f v', 'XGROUP CREATE s g 0', 'XREADGROUP GROUP g c STREAMS s >', 'XNACK s g FAIL IDS 1 1']) bench.run(command);
-  expect(bench.run('XINFO STREAM s FULL')).toMatch(/\$12\r\nnacked-count\r\n:1\r\n$/);
+  expect(bench.run('XINFO STREAM s FULL')).toMatch(/pel-count\r\n:1\r\n\$12\r\nnacked-count\r\n:1\r\n/);
   bench.reply.resp = 3;
   expect(bench.run('XREAD STREAMS s 0')).toBe('%1\r\n$1\r\ns\r\n*1\r\n*2\r\n$3\r\n1-0\r\n*2\r\n$1\r\nf\r\n$1\r\nv\r\n');
   expect(bench.run('XINFO CONSUMERS s g')).toMatch(/^\*1\r\n%4\r\n/);

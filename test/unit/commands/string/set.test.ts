@@ -109,10 +109,16 @@ describe('SET', () => {
     expect(play(bench, 'SET new v KEEPTTL -> +OK')).toEqual([]);
   });
 
-  test('with a time that has passed leaves an expired key', () => {
+  test('with a time that has passed only removes the old value', () => {
     expect(play(bench, `
-      SET k v EXAT 1                -> +OK  => SET k v PXAT 1000
-      GET k                         -> $-1  => DEL k
+      SET k v EXAT 1                -> +OK  => nothing
+      SET k v PXAT 1 GET            -> $-1  => nothing
+      RPUSH k v                     -> :1
+      SET k v PXAT 1 NX             -> $-1  => nothing
+      SET k v PXAT 1                -> +OK  => DEL k
+      SET k v                       -> +OK
+      SET k w PXAT 1 GET            -> $1 v => DEL k
+      DBSIZE                        -> :0
     `)).toEqual([]);
   });
 

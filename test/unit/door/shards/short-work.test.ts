@@ -358,7 +358,7 @@ describe('the bound on work', () => {
       bzpopmax bzpopmin cf.debug cms.info decr decrby del delex delifeq digest exists expire expireat expiretime ft.suglen geoadd geodist geohash geopos
       get getbit getdel getex getset hdel hexists hexpire hexpireat hexpiretime hget hgetdel hgetex hincrby hincrbyfloat hlen hmget hmset
       hpersist hpexpire hpexpireat hpexpiretime hpttl hset hsetex hsetnx hstrlen httl incr incrby incrbyfloat increx
-      llen lpop lpush lpushx memory|usage mget mset msetex msetnx object|encoding object|freq object|idletime object|refcount
+      llen lpop lpush lpushx mget mset msetex msetnx object|encoding object|freq object|idletime object|refcount
       persist pexpire pexpireat pexpiretime pfadd phget phmget phmset phpathexists phset psetex pttl publish rpop rpush rpushx
       sadd saddex scard script|exists set setex setnx sexpire sexpireat sexpiretime sismember smismember smove spersist spexpire spexpireat spexpiretime spop
       spttl spublish srandmember srem strlen sttl tdigest.info tdigest.max tdigest.min topk.info touch ts.get ttl type unlink vcard vdim vgetattr

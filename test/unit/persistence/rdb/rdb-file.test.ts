@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { FileWindow } from '../../../../src/persistence/file-window.ts';
 import { PersistenceError } from '../../../../src/persistence/persistence-error.ts';
+import { moduleId } from '../../../../src/persistence/rdb/module-data.ts';
 import { LeftOut } from '../../../../src/persistence/rdb/left-out.ts';
 import { RdbFile, type RdbKey } from '../../../../src/persistence/rdb/rdb-file.ts';
 import { hasValidFooter } from '../../../../src/persistence/rdb/value-codec.ts';
@@ -70,6 +71,12 @@ describe('an RDB file', () => {
     expect(() => keysOf(file('\xf0'))).toThrow('it holds something that is not known here (240)');
     expect(() => keysOf(file('', 'REDISabcd'))).toThrow('it does not begin with REDIS or VALKEY and a version');
     expect(() => keysOf(file('', '\x1f\x8b\x08abcdef'))).toThrow('it is compressed with gzip');
+    expect(() => keysOf(file('', '(\xb5/\xfdabcde'))).toThrow('it is compressed with zstd');
+    expect(() => keysOf(file('', 'VCS\x01\x01\x00\x01ab'))).toThrow('it is compressed as a whole');
+    expect(() => keysOf(file('\xef\xff\xff'))).toThrow('it holds something that is not known here (239)');
+    expect(() => keysOf(file('\xf1\x00\x01a\x011', 'VALKEY081'))).toThrow('not known here (241)');
+    expect(() => keysOf(file('\x00\x01a\xc4', 'REDIS0017'))).toThrow('The file is damaged');
+    expect(() => keysOf(file('\x00\x01a\xc4', 'REDIS0018'))).toThrow(/newer than this server(?!.*damaged)/);
     expect(() => keysOf(file('', 'REDIS0083'))).toThrow('it has version 83 of the format');
   });
 
@@ -94,9 +101,23 @@ describe('an RDB file', () => {
     const metadata = `\xf3\x01${Buffer.from([0x08, 0xf5, 0xc4, 0x28]).toString('latin1')}\x02\x05\x05\x02ab\x00`;
     const files = new FaultyFiles(1);
     files.put(path, file(`\xf1\x00\x01a\x011${metadata}\x00\x01b\x012`, 'REDIS0017'));
-    const rdb = new RdbFile(new FileWindow(files, path), 'dump');
+    expect(() => keysOf(file(metadata, 'REDIS0017'))).toThrow('it holds data of the module KMT1, which this version');
+    const rdb = new RdbFile(new FileWindow(files, path), 'dump', new LeftOut(true));
     expect([rdb.next()!, rdb.next()!].map(({ key }) => Buffer.from(key).toString())).toEqual(['a', 'b']);
     expect([...rdb.leftOut.modules]).toEqual(['KMT1']);
+  });
+
+  test('needs nothing of the numbers that the search module has given to documents', () => {
+    // The class D-ID, version 1, with the integer 5.
+    const keys = keysOf(file('\xf3\x01\x08\x03\xe2\x0f\x02\x05\x00\x00\x01a\x011', 'REDIS0004'));
+    expect(keys.map(({ key }) => Buffer.from(key).toString())).toEqual(['a']);
+  });
+
+  test('with indexes of a newer version is refused, and the version is named', () => {
+    const id = Buffer.alloc(8);
+    id.writeBigUInt64BE(moduleId('ft_index0', 30));
+    const indexes = file(`\xf7\x81${id.toString('latin1')}\x02\x01\x02\x01\x05\x01i\x00`);
+    expect(() => keysOf(indexes)).toThrow('data of the module ft_index0 in version 30, which this version cannot read');
   });
 
   test('of Valkey stops at commands between the keys, and goes on behind them', () => {
@@ -110,11 +131,13 @@ describe('an RDB file', () => {
     expect([rdb.next(), rdb.isAtCommand]).toEqual([undefined, false]);
   });
 
-  test('tells what modules have left beside keys, and goes on', () => {
+  test('is refused with what modules have left beside keys, unless that may be left out', () => {
     const files = new FaultyFiles(1);
     const id = `\x81${Buffer.from(rejson, 'hex').toString('latin1')}`;
     files.put(path, file(`\xf7${id}\x02\x01\x05\x03abc\x01\x07\x04${'\0'.repeat(8)}\x00\x00\x01a\x011`));
-    const rdb = new RdbFile(new FileWindow(files, path), 'dump');
+    const strict = new RdbFile(new FileWindow(files, path), 'dump');
+    expect(() => strict.next()).toThrow(/data of the module QeJSON-RL, which this version cannot read.*skip-unreadable/);
+    const rdb = new RdbFile(new FileWindow(files, path), 'dump', new LeftOut(true));
     expect(Buffer.from(rdb.next()!.key).toString()).toBe('a');
     expect([...rdb.leftOut.modules]).toEqual(['QeJSON-RL']);
   });
@@ -124,7 +147,7 @@ describe('an RDB file', () => {
   ])('tells of a module only if it has kept something: %s', (_, items, modules) => {
     const files = new FaultyFiles(1);
     files.put(path, file(`\xf7\x81${Buffer.from(rejson, 'hex').toString('latin1')}\x02\x02${items}\x00\x00\x01a\x011`));
-    const rdb = new RdbFile(new FileWindow(files, path), 'dump');
+    const rdb = new RdbFile(new FileWindow(files, path), 'dump', new LeftOut(true));
     expect([Buffer.from(rdb.next()!.key).toString(), [...rdb.leftOut.modules]]).toEqual(['a', modules]);
   });
 

@@ -44,9 +44,31 @@ test.each([
     'length', 1, 'radix-tree-keys', 1, 'radix-tree-nodes', 2, 'last-generated-id', '1-1', 'max-deleted-entry-id', '0-0', 'entries-added', 1, 'recorded-first-entry-id', '1-1',
   ]);
   expect(full[full.indexOf('groups') + 1]).toEqual([[
-    'name', 'g', 'last-delivered-id', '1-1', 'entries-read', 1, 'lag', 0, 'pel-count', 1, 'pending', [['1-1', 'c', 256, 2]],
+    'name', 'g', 'last-delivered-id', '1-1', 'entries-read', 1, 'lag', 0, 'pel-count', 1, 'nacked-count', 0,
+    'pending', [['1-1', 'c', 256, 2]],
     'consumers', [['name', 'c', 'seen-time', 256, 'active-time', activeAt, 'pel-count', 1, 'pending', [['1-1', 256, 2]]]],
   ]]);
+  bench.checkAndFlush();
+});
+
+test('type 19 has the times at which consumers were active behind its value, if they tell anything', () => {
+  const bench = new CommandBench();
+  const value = ['13 01', node, '01 0101 0101 0000 01 01 0167 0101 01', pendingOne, consumer, owned];
+  const timesOf = (key: string) => /active-time\r\n:(-?\d+)/.exec(bench.run(`XINFO STREAM ${key} FULL`))![1];
+  const dumped = () => Buffer.from(bench.run('DUMP s').replace(/^\$\d+\r\n/, '').slice(0, -2), 'latin1');
+  for (const [behind, activeAt, isKept] of [
+    ['ff 0100000000000000 0700000000000000', '7', true],
+    ['ff 0100000000000000 ffffffffffffffff', '-1', true],
+    ['ff 0100000000000000 0001000000000000', '256', false],
+    ['ff 0200000000000000 0700000000000000', '256', false],
+    ['ff 0100000000000000 07', '256', false],
+  ] as const) {
+    expect(bench.run(['RESTORE', 's', '0', payload(...value, behind), 'REPLACE'])).toBe('+OK\r\n');
+    bench.run('COPY s copy REPLACE');
+    expect([timesOf('s'), timesOf('copy')]).toEqual([activeAt, activeAt]);
+    const wanted = payload(...value, isKept ? behind : '');
+    expect(dumped().subarray(0, -FOOTER_BYTES)).toEqual(wanted.subarray(0, -FOOTER_BYTES));
+  }
   bench.checkAndFlush();
 });
 

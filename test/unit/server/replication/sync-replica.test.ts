@@ -6,7 +6,7 @@ test("a member follows no primary of another group, whoever has its own primary'
   expect(() => replica.takeLineage('+f0e1/1/1/0 - -', 'abcd')).toThrow('it is the primary of the group f0e1');
   replica.takeLineage('+abcd/1/1/0 - -', 'abcd');
   expect(replica.lineage?.start.origin).toBe('abcd');
-  // An earlier release tells no lineage.
+  // Redis tells no lineage.
   replica.takeLineage('-ERR Unrecognized REPLCONF option: sync-lineage', 'abcd');
   expect(replica.lineage).toBeUndefined();
 });

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { SetSearch } from '../../../../../src/families/vector-set/store/set-search.ts';
 import { VectorForm } from '../../../../../src/families/vector-set/graph/vector-form.ts';
 import type { NodeFilter } from '../../../../../src/families/vector-set/graph/vector-graph.ts';
+import { EagerMover, moveEnd } from '../../../../../src/memory/block-mover.ts';
 import { sized } from '../../../../support/long-run.ts';
 import { checkGraph } from './check-graph.ts';
 import { VectorSetFixture } from './vector-set-fixture.ts';
@@ -26,11 +27,19 @@ function change(fixture: VectorSetFixture, mostChanges: number): void {
   }
 }
 
+/** Offers all blocks of the set, which must stay while a search has their addresses. */
+function compact({ arena, sets, entry }: VectorSetFixture): void {
+  const mover = new EagerMover(arena);
+  sets.moveHead(entry, mover);
+  for (let rank = 0; rank !== moveEnd;) rank = sets.moveSome(entry, mover, rank);
+}
+
 /** Goes on with a search to its end, and lets the set change after each part. Returns what it finds. */
 function findMeanwhile(fixture: VectorSetFixture, search: SetSearch, mostChanges = 12): string[] {
   while (search.goOn()) {
     search.interrupt();
     change(fixture, mostChanges);
+    compact(fixture);
   }
   change(fixture, mostChanges);
   const names = fixture.namesFound(search);

@@ -1,0 +1,324 @@
+/**
+ * Keeps the resident size below the limit of the container, the host or `maxmemory-process`
+ * (docs/internals/eviction.md). It only measures, and tells the mechanisms that free memory how much there is.
+ *
+ *   ──── data and all else ────┬──────────── the reserve ────────────┬
+ *                             goal        writes wait   clients     limit
+ *                                                       are closed
+ *
+ * The data gets what the rest of the process leaves below the goal, which acts as a maxmemory (eviction/limit.ts).
+ * Free pages, gaps that compaction can close, and garbage cost no keys: writes wait for them instead.
+ */
+import { effectBytesMin, effectLogBytes } from '../base/capacities.ts';
+import { availableMemoryBytes, processLimitBytes, readText } from '../base/host-limits.ts';
+import { formatBytesHuman } from '../base/memory-size.ts';
+import { memoryReturn, processResidentBytes, residentFileBytes } from '../base/system-memory.ts';
+import { Setting } from '../channel/control.ts';
+import { Figure } from '../channel/door-figures.ts';
+import { Pressure, type ProcessMemory } from '../channel/process-memory.ts';
+import { applyLimits } from '../eviction/limits.ts';
+import { allDatabases } from '../keyspace/candidates.ts';
+import { countedBytes } from '../keyspace/unlinked.ts';
+import { compactableBytes, tightIgnoredBytes, tightPercent } from '../shard/compaction.ts';
+import type { ClientEviction } from './doors/client-eviction.ts';
+import { closedBytesMin } from './doors/client-limits.ts';
+import type { Host } from './host.ts';
+
+const mib = 2 ** 20;
+/** The reserve is for what comes between two looks, such as a new thread, and for the system's tables of pages. */
+const [reserveBytesMin, reserveShare] = [32 * mib, 1 / 32];
+/** The shares of the reserve at which writes wait, clients are closed, and a command or a full sync fails. */
+const [waitingShare, closingShare, exhaustedShare] = [1 / 4, 1 / 2, 7 / 8];
+/** The data takes so many times its size: with its fragmentation, and half of the margin of its limit. */
+const dataFactor = 1 + (tightPercent + 1) / 100;
+/** Commands check the limit from half of it on, or once it is closer than this. The largest string fits. */
+const checkedBytesMin = 768 * mib;
+/** Keys are evicted for clients' buffers up to this share of the limit, and for the effect logs as much. */
+const buffersShare = 1 / 16;
+/** No look comes later than it takes to reach the goal at this rate. */
+const bytesPerMs = 2 * mib;
+const [periodMsMin, periodMsMax] = [10, 1000];
+/** The room falls below the data only when it has been lacking for so long, since buffers and garbage pass. */
+const patienceMs = 500;
+/** Unless writes wait, garbage is collected no more often. */
+const givingBackMs = 30_000;
+/** The threads of a first snapshot take about this much. It is kept free, but for at most this share of the room. */
+const [snapshotBytes, snapshotShareMax] = [32 * mib, 1 / 3];
+/** Below this limit of a container Node's own file does not count, which the system can page out. */
+const smallLimitBytes = 256 * mib;
+const warningMs = 60_000;
+/** Any command may take so much. Small ones are held back by the room. */
+const commandBytesMin = 2 * mib;
+
+export interface ProcessLimitParts {
+  readonly host: Pick<Host, 'clock' | 'config' | 'logger'> & {
+    readonly pool: Pick<Host['pool'], 'control' | 'keyspaces'>;
+    readonly threads: Pick<Host['threads'], 'giveBack'>;
+  };
+  readonly clients: Pick<ClientEviction, 'closeLargest'>;
+  readonly system?: { readonly residentBytes: () => number; readonly availableBytes: () => number };
+}
+
+/** The resident size by its parts. */
+interface Sizes {
+  readonly residentBytes: number;
+  /** What counts for maxmemory. */
+  readonly dataBytes: number;
+  /** What lies outside the arenas. */
+  readonly outsideBytes: number;
+  /** What the arenas hold beside the data, and cannot give back. */
+  readonly lostBytes: number;
+  /** What they give back under pressure. */
+  readonly spareBytes: number;
+}
+
+const thisSystem = { residentBytes: processResidentBytes, availableBytes: () => availableMemoryBytes(readText, true) };
+
+/** Returns the size of each shard's effect log. A slow disk fills them all. */
+export function effectLogBytesWithin(limitBytes: number, shardCount: number): number {
+  const fittingBytes = 2 ** Math.floor(Math.log2((limitBytes * buffersShare) / shardCount));
+  return Math.min(effectLogBytes, Math.max(2 * effectBytesMin, fittingBytes));
+}
+
+export class ProcessLimit {
+  readonly #host: ProcessLimitParts['host'];
+  readonly #clients: ProcessLimitParts['clients'];
+  readonly #system: typeof thisSystem;
+  readonly #shared: ProcessMemory;
+  /** The memory outside the arenas at the start. */
+  readonly #startBytes: number;
+  #timer: NodeJS.Timeout | undefined;
+  #isResting = true;
+  /** The limit less what other processes take of it, and the uptime at which that is read again. */
+  #limitBytes = Infinity;
+  #limitDueMs = 0;
+  /** The uptime until which the room is not lowered, and the most that it could have been meanwhile. */
+  #lack: { readonly untilMs: number; roomBytes: number } | undefined;
+  /** The least memory outside the arenas since garbage was last collected. */
+  #settledBytes = 0;
+  /** What clients held at that collection. */
+  #settledClientBytes = 0;
+  #isGivingBack = false;
+  #givenBackMs = -Infinity;
+  /** The memory of clients that were closed, until it has been given back. */
+  #closedBytes = 0;
+  #warnedMs = -Infinity;
+
+  constructor({ host, clients, system = thisSystem }: ProcessLimitParts) {
+    this.#host = host;
+    this.#clients = clients;
+    this.#system = system;
+    this.#shared = host.pool.control.memory.process;
+    this.#startBytes = this.#settledBytes = this.#measure().outsideBytes;
+  }
+
+  /** While it rests, as it does at first, it has no timer. */
+  setResting(isResting: boolean): void {
+    if (isResting === this.#isResting) return;
+    this.#isResting = isResting;
+    clearTimeout(this.#timer);
+    // The caller may be in the middle of a command.
+    if (!isResting) this.#timer = setTimeout(this.look, 0).unref();
+  }
+
+  /** Ends the timer, and with it all waiting, since nobody would tell when that is over. */
+  stop(): void {
+    this.setResting(true);
+    this.#shared.pressure = Pressure.none;
+  }
+
+  /** Has to be called once a second, and after a change of the directive. */
+  readonly look = (): void => {
+    const sizes = this.#measure();
+    const goalBytes = this.#followLimit(sizes.residentBytes);
+    if (this.#isChecked(sizes.residentBytes)) this.#hold(sizes, goalBytes);
+    else this.#release();
+    clearTimeout(this.#timer);
+    if (this.#isResting) return;
+    const periodMs = Math.min(periodMsMax, Math.max(periodMsMin, (goalBytes - sizes.residentBytes) / bytesPerMs));
+    this.#timer = setTimeout(this.look, Math.floor(periodMs)).unref();
+  };
+
+  #measure(): Sizes {
+    const residentBytes = this.#system.residentBytes();
+    const returnsPages = memoryReturn() !== undefined;
+    let [dataBytes, outsideBytes, lostBytes, spareBytes] = [0, residentBytes, 0, 0];
+    for (const { arena } of this.#host.pool.keyspaces) {
+      const gapBytes = compactableBytes(arena);
+      dataBytes += countedBytes(arena);
+      outsideBytes -= arena.residentBytes;
+      lostBytes += arena.reservedBytes - countedBytes(arena) - gapBytes;
+      spareBytes += Math.max(0, gapBytes - (arena.usedBytes * tightPercent) / 100);
+      if (returnsPages) spareBytes += arena.residentBytes - arena.reservedBytes;
+    }
+    return { residentBytes, dataBytes, outsideBytes, lostBytes, spareBytes };
+  }
+
+  /** Returns the goal. Other processes can keep this one from growing, but never make it shrink. */
+  #followLimit(residentBytes: number): number {
+    const { clock, config } = this.#host;
+    const givenBytes = config.values['maxmemory-process'];
+    if (givenBytes > 0) {
+      this.#limitBytes = givenBytes;
+    } else if (clock.uptimeMs() >= this.#limitDueMs) {
+      this.#limitDueMs = clock.uptimeMs() + periodMsMax / 2;
+      const keptBytes = Math.min(this.#limitBytes, (residentBytes * dataFactor + reserveBytesMin) / (1 - reserveShare));
+      const leftBytes = residentBytes + this.#system.availableBytes();
+      const hostBytes = processLimitBytes(0);
+      const fileBytes =
+        hostBytes < smallLimitBytes ? Math.min(residentFileBytes() ?? 0, smallLimitBytes - hostBytes) : 0;
+      this.#limitBytes = Math.min(hostBytes + fileBytes, Math.max(keptBytes, leftBytes + fileBytes));
+    }
+    return this.#limitBytes - this.#reserveBytes();
+  }
+
+  #reserveBytes(): number {
+    return reserveBytesMin + this.#limitBytes * reserveShare;
+  }
+
+  #isChecked(residentBytes: number): boolean {
+    const fromBytes = Math.min(this.#limitBytes / 2, this.#limitBytes - checkedBytesMin);
+    return residentBytes > (this.#shared.limitBytes === 0 ? fromBytes : (fromBytes * 3) / 4);
+  }
+
+  #release(): void {
+    const shared = this.#shared;
+    shared.roomBytes[0] = shared.commandBytes = 0;
+    shared.pressure = Pressure.none;
+    this.#lack = undefined;
+    this.#check(0);
+  }
+
+  /** Has commands check a limit, or none. */
+  #check(limitBytes: number): void {
+    const { pool, clock } = this.#host;
+    if (limitBytes === this.#shared.limitBytes) return;
+    this.#shared.limitBytes = limitBytes;
+    applyLimits({ control: pool.control, keyspaces: pool.keyspaces, clock });
+  }
+
+  #hold(sizes: Sizes, goalBytes: number): void {
+    const { residentBytes, dataBytes, spareBytes } = sizes;
+    const { control } = this.#host.pool;
+    const shared = this.#shared;
+    const reserveBytes = this.#reserveBytes();
+    const isAcute = residentBytes > goalBytes + reserveBytes * waitingShare;
+    const roomBytes = this.#roomOf(sizes, goalBytes);
+    const lastBytes = goalBytes + reserveBytes * closingShare;
+    // A process that is too large for its data alone still serves reads.
+    this.#settledBytes = Math.min(this.#settledBytes, sizes.outsideBytes);
+    const ownBytes = residentBytes - sizes.outsideBytes + this.#settledBytes - this.#settledClientBytes;
+    shared.closingBytes = Math.max(lastBytes, ownBytes + reserveBytes / 4);
+    const leftBytes = goalBytes + reserveBytes * exhaustedShare - residentBytes + spareBytes;
+    // What a command has stored stays, so it leaves a part of the reserve, and the memory for a snapshot.
+    const storedBytesMax = Math.max(0, roomBytes - dataBytes) + reserveBytes * closingShare;
+    shared.commandBytes = Math.max(commandBytesMin, Math.min(leftBytes, storedBytesMax));
+    this.#setRoom(roomBytes, dataBytes);
+    this.#check(processLimitBytes(this.#host.config.values['maxmemory-process']));
+    // Writes no longer go on while an excess is evicted.
+    if (isAcute) control.memory.stateOf(allDatabases).inheritedBytes[0] = 0;
+    shared.pressure = this.#pressureOf(sizes, goalBytes);
+    if (residentBytes <= goalBytes && roomBytes > dataBytes + reserveBytes / 4) return;
+    if (residentBytes > goalBytes) this.#closeClients(sizes, goalBytes);
+    this.#giveBack(sizes, isAcute);
+    if (shared.roomBytes[0]! <= dataBytes) this.#warn(sizes);
+  }
+
+  #pressureOf({ residentBytes, spareBytes }: Sizes, goalBytes: number): Pressure {
+    const usedShare = (residentBytes - goalBytes) / this.#reserveBytes();
+    // Keys are evicted for clients' writes, or those are refused. A primary's writes can only wait.
+    if (this.#host.pool.control.settings[Setting.followsPrimary] === 1) {
+      if (usedShare - spareBytes / this.#reserveBytes() > exhaustedShare) return Pressure.exhausted;
+      if (usedShare > closingShare) return Pressure.waiting;
+    }
+    const mayGain = this.#lack !== undefined || spareBytes > tightIgnoredBytes;
+    if (usedShare > waitingShare && mayGain) return Pressure.waiting;
+    if (usedShare > 0) return Pressure.short;
+    return usedShare > -2 ? Pressure.near : Pressure.none;
+  }
+
+  /**
+   * Returns what is left for the data. Clients above their share do not count while they can still be closed in time.
+   */
+  #roomOf({ residentBytes, outsideBytes, lostBytes }: Sizes, goalBytes: number): number {
+    const beyondShareBytes = this.#clientBytes() - this.#limitBytes * buffersShare;
+    const ignoredBytes = residentBytes > goalBytes ? 0 : Math.max(0, Math.min(beyondShareBytes, outsideBytes));
+    const leftBytes = goalBytes - outsideBytes + ignoredBytes - lostBytes;
+    const keptBytes = Math.min(
+      this.#startBytes + snapshotBytes - outsideBytes + ignoredBytes,
+      leftBytes * snapshotShareMax,
+    );
+    return Math.max(1, Math.floor((leftBytes - Math.max(0, keptBytes)) / dataFactor));
+  }
+
+  /** A room below the data first only keeps that from growing. */
+  #setRoom(roomBytes: number, dataBytes: number): void {
+    const { clock, pool } = this.#host;
+    const room = this.#shared.roomBytes;
+    const keptBytes = Math.min(room[0]! || Infinity, dataBytes);
+    if (roomBytes >= keptBytes) {
+      this.#lack = undefined;
+      room[0] = roomBytes;
+    } else if (this.#lack === undefined) {
+      this.#lack = { untilMs: clock.uptimeMs() + patienceMs, roomBytes };
+      room[0] = keptBytes;
+    } else if (clock.uptimeMs() < this.#lack.untilMs) {
+      this.#lack.roomBytes = Math.max(this.#lack.roomBytes, roomBytes);
+    } else {
+      // As under a lowered maxmemory, writes go on while the excess is freed.
+      const { inheritedBytes } = pool.control.memory.stateOf(allDatabases);
+      inheritedBytes[0] = Math.max(inheritedBytes[0]!, keptBytes);
+      room[0] = Math.max(this.#lack.roomBytes, roomBytes);
+      this.#lack = undefined;
+    }
+  }
+
+  #closeClients({ residentBytes, outsideBytes, spareBytes }: Sizes, goalBytes: number): void {
+    const liveBytes = residentBytes - this.#closedBytes;
+    const shareBytes = this.#limitBytes * buffersShare;
+    const reserveBytes = this.#reserveBytes();
+    const isLast = liveBytes > goalBytes + reserveBytes * closingShare;
+    // Asking each client for its size is costly.
+    const mayExceedShare = outsideBytes > this.#settledBytes + shareBytes / 2 || this.#clientBytes() > shareBytes;
+    if (!isLast && (liveBytes - spareBytes <= goalBytes || !mayExceedShare)) return;
+    const acuteBytes = isLast ? liveBytes - goalBytes - reserveBytes * waitingShare : 0;
+    const excessOf = (takenBytes: number): number =>
+      Math.max(takenBytes - shareBytes, Math.min(acuteBytes, takenBytes - reserveBytes / 4));
+    this.#closedBytes += this.#clients.closeLargest(excessOf, closedBytesMin);
+  }
+
+  #clientBytes(): number {
+    return this.#host.pool.control.figures.sum(Figure.clientBytes);
+  }
+
+  #giveBack({ outsideBytes }: Sizes, isAcute: boolean): void {
+    const { clock, threads } = this.#host;
+    const closedBytes = this.#closedBytes;
+    const hasGrown = outsideBytes > this.#settledBytes + this.#reserveBytes() / 4;
+    const isDue = hasGrown && (isAcute || clock.uptimeMs() > this.#givenBackMs + givingBackMs);
+    if (this.#isGivingBack || !(isDue || closedBytes > 0)) return;
+    this.#isGivingBack = true;
+    void threads.giveBack().finally(() => {
+      this.#isGivingBack = false;
+      this.#givenBackMs = clock.uptimeMs();
+      this.#closedBytes -= closedBytes;
+      this.#settledBytes = this.#measure().outsideBytes;
+      this.#settledClientBytes = this.#clientBytes();
+    });
+  }
+
+  #warn({ residentBytes, dataBytes }: Sizes): void {
+    const { clock, logger, pool } = this.#host;
+    if (clock.uptimeMs() < this.#warnedMs + warningMs) return;
+    this.#warnedMs = clock.uptimeMs();
+    const [resident, limit, data] = [residentBytes, this.#limitBytes, dataBytes].map(formatBytesHuman);
+    const isReplica = pool.control.settings[Setting.followsPrimary] === 1;
+    const effect = isReplica
+      ? 'replication waits if it grows further'
+      : 'keys are evicted, or writes refused, as maxmemory-policy says';
+    logger.warning(
+      `The process takes ${resident} of the ${limit} that it can have, with ${data} of data: ${effect}. ` +
+        'Add memory, or raise maxmemory-process.',
+    );
+  }
+}

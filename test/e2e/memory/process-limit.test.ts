@@ -1,0 +1,96 @@
+/** The peak of the resident size stays below the limit of the process, without a maxmemory. */
+import { randomBytes } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { afterEach, describe, expect, test } from 'vitest';
+import { memoryReturn } from '../../../src/base/system-memory.ts';
+import { encodeCommand, type RespClient } from '../../support/resp-client.ts';
+import type { Server } from '../../support/server.ts';
+import { connect, startTessera } from '../../support/start-server.ts';
+import { until } from '../../support/until.ts';
+
+const MB = 2 ** 20;
+const limitBytes = 320 * MB;
+const started: (readonly [Server, RespClient])[] = [];
+
+async function start(config: Record<string, string> = {}): Promise<readonly [Server, RespClient]> {
+  const limit = { 'maxmemory-process': String(limitBytes), 'io-threads': '1' };
+  const server = await startTessera({ asOperatorsDo: true, shards: 2, config: { ...limit, ...config } });
+  started.push([server, await connect(server)]);
+  return started.at(-1)!;
+}
+
+afterEach(async () => {
+  for (const [server, client] of started.splice(0)) {
+    client.close();
+    await server.stop();
+  }
+});
+
+function peakBytesOf({ pid }: Server): number {
+  return Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]) * 1024;
+}
+
+async function figure(client: RespClient, name: string): Promise<number> {
+  return Number(new RegExp(`^${name}:(\\d+)`, 'm').exec(String(await client.call('INFO')))![1]);
+}
+
+/** Writes values that do not shrink, and resolves with the number of refusals. */
+async function fill(client: RespClient, valueBytes: number, allBytes: number): Promise<number> {
+  const count = Math.ceil(MB / valueBytes);
+  let refusals = 0;
+  for (let batch = 0; batch < allBytes / MB; batch++) {
+    const commands = Array.from({ length: count }, (_, i) => [
+      'SET',
+      `${valueBytes}:${batch}:${i}`,
+      randomBytes(valueBytes),
+    ]);
+    refusals += (await client.pipelineRaw(commands)).filter((reply) => String(reply).startsWith('-OOM')).length;
+  }
+  return refusals;
+}
+
+describe.runIf(memoryReturn() !== undefined)('within its limit', () => {
+  test('a full server refuses writes, and still reads and saves', async () => {
+    const [server, client] = await start({ 'value-compression': 'no' });
+    expect(String(await client.callRaw('SETRANGE', 'large', 400 * MB, 'x'))).toMatch(/^-OOM/);
+    const script = "for i = 1, 1000 do redis.call('SETRANGE', i, 1e6, 'x') end";
+    expect(String(await client.callRaw('EVAL', script, 0))).toMatch(/^-OOM/);
+    await client.call('FLUSHALL');
+    expect(await fill(client, 20_000, limitBytes)).toBeGreaterThan(0);
+    expect(await figure(client, 'used_memory')).toBeGreaterThan(limitBytes / 4);
+    expect(await client.call('SAVE')).toBe('OK');
+    expect(await client.call('STRLEN', '20000:0:0')).toBe(20_000);
+    expect(peakBytesOf(server)).toBeLessThan(limitBytes);
+  });
+
+  test('a cache takes values that grow, and outlasts clients that do not read', async () => {
+    const [server, client] = await start({ 'maxmemory-policy': 'allkeys-random' });
+    for (const valueBytes of [3000, 20_000]) expect(await fill(client, valueBytes, limitBytes * 0.6)).toBe(0);
+    await client.call('SET', 'large', randomBytes(MB));
+    await client.call('BLESS', 'SET', 'large', 'NO-EVICT');
+    const readers = await Promise.all(Array.from({ length: 10 }, () => connect(server)));
+    for (const { socket } of readers) socket.pause();
+    for (const reader of readers) reader.write(Buffer.concat(Array(500).fill(encodeCommand(['GET', 'large']))));
+    await until('they are closed', async () => (await figure(client, 'connected_clients')) === 1);
+    for (const reader of readers) reader.close();
+    expect(await fill(client, 3000, MB)).toBe(0);
+    expect(await figure(client, 'used_memory')).toBeGreaterThan(limitBytes / 8);
+    expect(peakBytesOf(server)).toBeLessThan(limitBytes);
+  });
+
+  test('a replica that is too small falls behind, and catches up once it has room', async () => {
+    const [[primary, writer], [replica, reader]] = await Promise.all([
+      start({ 'maxmemory-process': '0', 'repl-diskless-sync-delay': '0', 'repl-backlog-size': String(limitBytes) }),
+      start({ 'maxmemory-policy': 'allkeys-random' }),
+    ]);
+    await reader.call('REPLICAOF', '127.0.0.1', primary.address.port);
+    await until('the link is up', async () => String(await reader.call('INFO')).includes('master_link_status:up'));
+    await fill(writer, 20_000, limitBytes * 0.8);
+    await until('the replica is full', async () => (await figure(reader, 'used_memory_rss')) > limitBytes - 22 * MB);
+    expect(await reader.call('DBSIZE')).toBeLessThan(Number(await writer.call('DBSIZE')));
+    expect(peakBytesOf(replica)).toBeLessThan(limitBytes);
+    await reader.call('CONFIG', 'SET', 'maxmemory-process', 0);
+    await until('it has caught up', async () => (await reader.call('DBSIZE')) === (await writer.call('DBSIZE')));
+    expect([await figure(reader, 'evicted_keys'), await figure(writer, 'sync_full')]).toEqual([0, 1]);
+  });
+});

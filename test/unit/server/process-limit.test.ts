@@ -1,0 +1,172 @@
+import { describe, expect, it } from 'vitest';
+import { Setting } from '../../../src/channel/control.ts';
+import { Pressure } from '../../../src/channel/process-memory.ts';
+import { defaultValues } from '../../../src/config/options.ts';
+import { allowance } from '../../../src/memory/growth.ts';
+import { effectLogBytesWithin, ProcessLimit, type ProcessLimitParts } from '../../../src/server/process-limit.ts';
+import { thinOut } from '../keyspace/fragmented.ts';
+import { EvictionRig } from '../shard/eviction-rig.ts';
+
+const mib = 2 ** 20;
+
+/** Makes a process without maxmemory that takes 100 MB beside its arenas. */
+function open(policy: string, limitMb: number) {
+  const rig = new EvictionRig(policy, 2);
+  const { control, keyspaces } = rig.bench;
+  const world = { outsideBytes: 100 * mib, hostBytes: Infinity, clients: [] as number[], givings: 0, nowMs: 0 };
+  const residentBytes = (): number =>
+    keyspaces.reduce((sum, { arena }) => sum + arena.residentBytes, world.outsideBytes) +
+    world.clients.reduce((sum, bytes) => sum + bytes, 0);
+  const closeLargest: ProcessLimitParts['clients']['closeLargest'] = (excessOf, leastBytes = 0) => {
+    const excessBytes = excessOf(world.clients.reduce((sum, bytes) => sum + bytes, 0));
+    let freedBytes = 0;
+    while (freedBytes < excessBytes && (world.clients[0] ?? -1) >= leastBytes) freedBytes += world.clients.shift()!;
+    world.outsideBytes += freedBytes;
+    return freedBytes;
+  };
+  const host = {
+    clock: { now: () => world.nowMs, uptimeMs: () => world.nowMs },
+    config: { values: { ...defaultValues(), 'maxmemory-process': limitMb * mib } },
+    logger: { warning: () => undefined },
+    pool: { control, keyspaces },
+    threads: { giveBack: async () => void world.givings++ },
+  } as unknown as ProcessLimitParts['host'];
+  const system = { residentBytes, availableBytes: () => world.hostBytes - residentBytes() };
+  const limit = new ProcessLimit({ host, clients: { closeLargest }, system });
+  const look = (afterMs = 10): void => {
+    world.nowMs += afterMs;
+    limit.look();
+  };
+  let keyCount = 0;
+  /** Returns how many megabytes were accepted. */
+  const write = (megabytes: number): number => {
+    let accepted = 0;
+    for (let i = 0; i < megabytes * 16; i++) {
+      look();
+      accepted += Number(rig.write(`SETRANGE key:${keyCount++} 65000 x`)) / 16;
+    }
+    return accepted;
+  };
+  rig.limitBytes = 0;
+  look();
+  return { rig, world, control, residentBytes, look, write };
+}
+
+describe('the limit of the process', () => {
+  it('costs commands nothing while it is far away', () => {
+    const { control, world, look } = open('noeviction', 4096);
+    const checks = [100, 2100, 1900, 1000].map((megabytes) => {
+      world.outsideBytes = megabytes * mib;
+      look();
+      return control.memory.isLimited;
+    });
+    expect(checks).toEqual([false, true, true, false]);
+  });
+
+  it('refuses writes without a maxmemory, and leaves room for a snapshot', () => {
+    const { rig, residentBytes, write } = open('noeviction', 200);
+    expect(write(60)).toBeGreaterThan(30);
+    expect(residentBytes()).toBeLessThan((200 - 55) * mib);
+    expect([rig.hasRoom, rig.evictedCount]).toEqual([false, 0]);
+    rig.bench.run('FLUSHALL');
+    expect(write(1)).toBe(1);
+  });
+
+  it('evicts by the policy, and for the rest of the process only when that stays large', () => {
+    const { rig, world, look, write } = open('allkeys-lru', 200);
+    expect(write(60)).toBe(60);
+    const fullBytes = rig.usedBytes;
+    const usedAfter = (...periods: (readonly [outsideMb: number, ms: number])[]): number => {
+      for (const [outsideMb, ms] of periods) {
+        world.outsideBytes = outsideMb * mib;
+        look(ms);
+        rig.settle();
+      }
+      return rig.usedBytes;
+    };
+    expect(usedAfter([150, 10], [150, 300], [100, 10], [100, 1000])).toBeGreaterThan(fullBytes * 0.98);
+    expect(world.givings).toBe(1);
+    expect(usedAfter([150, 10], [150, 1000])).toBeLessThan(fullBytes / 2);
+  });
+
+  it('has writes wait for compaction, and evicts nothing for the gaps', () => {
+    const { rig, control, look } = open('allkeys-lru', 200);
+    thinOut(rig.bench, 5000, 16_000, 0.8);
+    for (const afterMs of [10, 1000]) look(afterMs);
+    rig.settle();
+    expect([control.memory.process.pressure, rig.limit.delaysWrites()]).toEqual([Pressure.waiting, true]);
+    expect(rig.evictedCount).toBe(0);
+  });
+
+  it('closes the largest clients once, and spares the others', () => {
+    const { world, look, write } = open('allkeys-lru', 200);
+    write(60);
+    world.clients = [50 * mib, mib, 1000];
+    for (let i = 0; i < 3; i++) look();
+    expect([world.clients, world.givings]).toEqual([[mib, 1000], 1]);
+  });
+
+  it('still serves clients when the data alone is too large', () => {
+    const { control, world, residentBytes, look } = open('noeviction', 90);
+    world.clients = [mib];
+    look();
+    expect(world.clients).toEqual([mib]);
+    expect(control.memory.process.closingBytes).toBeGreaterThan(residentBytes() + mib);
+  });
+
+  it('stops growing for other processes of the host, but does not shrink for them', () => {
+    const { rig, world, residentBytes, look, write } = open('allkeys-lru', 0);
+    world.outsideBytes += 40 * mib;
+    write(30);
+    world.hostBytes = residentBytes() + mib;
+    for (let i = 0; i < 5; i++) look(1000);
+    rig.settle();
+    expect(rig.evictedCount).toBe(0);
+    write(30);
+    expect(rig.usedBytes).toBeLessThan(40 * mib);
+    world.hostBytes = Infinity;
+    look(1000);
+    write(20);
+    expect(rig.usedBytes).toBeGreaterThan(50 * mib);
+  });
+
+  it('holds the stream of a replica, which keeps its keys', () => {
+    const { rig, control, world, look, write } = open('allkeys-lru', 200);
+    write(20);
+    control.settings[Setting.followsPrimary] = control.settings[Setting.isReplica] = 1;
+    control.settings[Setting.pausedUntilMs] = Infinity;
+    const pressures = [145, 167, 179, 100].map((outsideMb) => {
+      world.outsideBytes = outsideMb * mib;
+      for (const afterMs of [10, 1000]) look(afterMs);
+      rig.settle();
+      return control.memory.process.pressure;
+    });
+    expect(pressures).toEqual([Pressure.short, Pressure.waiting, Pressure.exhausted, Pressure.near]);
+    expect(rig.evictedCount).toBe(0);
+  });
+});
+
+it('a command takes no more pages than it is allowed', () => {
+  const { bench } = new EvictionRig('noeviction');
+  allowance.pages = 32;
+  try {
+    const lines = [
+      'SETRANGE a 3000000 x',
+      'SETRANGE a 700000 x',
+      'SETRANGE b 700000 x',
+      'DEL a',
+      'SETRANGE b 700000 x',
+    ];
+    expect(lines.map((line) => bench.run(line).startsWith('-OOM'))).toEqual([true, false, true, false, false]);
+  } finally {
+    allowance.pages = -1;
+  }
+});
+
+it.each([
+  [256, 1, 16],
+  [1024, 16, 8],
+  [16_384, 16, 64],
+])('within %i MB, each of %i effect logs has %i MB', (limitMb, shardCount, logMb) => {
+  expect(effectLogBytesWithin(limitMb * mib, shardCount)).toBe(logMb * mib);
+});
