@@ -111,7 +111,8 @@ async function bundle({ rolldown }: typeof import('rolldown')): Promise<void> {
     plugins: [notePackages, stampCommit, plainFields, { name: 'finish', renderChunk }],
   });
   const { output } = await build.write({
-    dir: next, format: 'esm', entryFileNames: '[name].js', chunkFileNames: 'src/shared/[name].js', comments: false, sourcemap: 'hidden',
+    dir: next, format: 'esm', entryFileNames: '[name].js', chunkFileNames: 'src/shared/[name].js',
+    comments: false, sourcemap: 'hidden',
     // Each thread holds the text of what it has loaded. Functions and classes keep their names, for the stacks of
     // errors.
     minify: { compress: false, mangle: { keepNames: true }, codegen: { removeWhitespace: true, asciiOnly: true } },
@@ -121,7 +122,9 @@ async function bundle({ rolldown }: typeof import('rolldown')): Promise<void> {
   const chunks = output.filter((part) => part.type === 'chunk');
   const libraries = await bundleLateLibraries(rolldown, codes);
   for (const part of output) {
-    if (part.type === 'asset' && part.fileName.endsWith('.map')) writeFileSync(`${next}/${part.fileName}`, withoutSources(String(part.source)));
+    if (part.type === 'asset' && part.fileName.endsWith('.map')) {
+      writeFileSync(`${next}/${part.fileName}`, withoutSources(String(part.source)));
+    }
   }
   // The live page is sent as it is (src/http/live/page.ts).
   cpSync(`${root}/src/http/page`, `${next}/src/shared/page`, { recursive: true });
@@ -331,7 +334,9 @@ function removeOperatorsProgram(folder: string): void {
     // The threads of doors load scripts and families from files of their own.
     const texts = globSync('{workers,src/shared,src/scripting,src/families/*}/*.js', { cwd: folder }).map((path) => readFileSync(`${folder}/${path}`, 'utf8'));
     // Piscina's worker is found by its name, and the programs by that which their starts know.
-    const unused = parts.filter((name) => !/^(worker|program-\w+)\.js$/.test(name) && !texts.some((text) => text.includes(`/${name}`)));
+    const unused = parts.filter(
+      (name) => !/^(worker|program-\w+)\.js$/.test(name) && !texts.some((text) => text.includes(`/${name}`)),
+    );
     if (unused.length === 0) return;
     for (const name of unused) rmSync(`${shared}/${name}`);
   }

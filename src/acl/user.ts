@@ -156,7 +156,9 @@ export class User {
     const isPlain = rule.startsWith('>') || rule.startsWith('<');
     const digest = isPlain ? crypto().hash('sha256', Buffer.from(rule.slice(1), 'latin1'), 'hex') : rule.slice(1);
     if (!digestForm.test(digest)) return ruleErrors.badHash;
-    if (rule.startsWith('<') || rule.startsWith('!')) return this.passwords.delete(digest) ? undefined : ruleErrors.noSuchPassword;
+    if (rule.startsWith('<') || rule.startsWith('!')) {
+      return this.passwords.delete(digest) ? undefined : ruleErrors.noSuchPassword;
+    }
     this.passwords.add(digest);
     this.needsNoPassword = false;
     return undefined;

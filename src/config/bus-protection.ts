@@ -26,5 +26,6 @@ function isBusLocal(values: ConfigValues): boolean {
 /** Returns why the bus takes no node at this address; undefined if it does. */
 export function busRefusal(values: ConfigValues, ip: string): string | undefined {
   if (!isBusLocal(values) || isLoopback(ip)) return undefined;
-  return `${ip} is no loopback address, and without TLS anybody who reaches the bus port could join the cluster: ${remedy}`;
+  const risk = 'without TLS anybody who reaches the bus port could join the cluster';
+  return `${ip} is no loopback address, and ${risk}: ${remedy}`;
 }

@@ -443,7 +443,8 @@ function completeValues({ values: read, userLines, places }: ReadState): ConfigV
   if (userLines.length > 0 && values.aclfile !== '') {
     throw fatal(`${userLines[0]!.kind}s are described here and in an aclfile: use one or the other`, userLines[0]!.place);
   }
-  const isOpen = `${values.requirepass}${values['requirepass-file']}${values.aclfile}` === '' && defaultUser === undefined;
+  const isOpen =
+    `${values.requirepass}${values['requirepass-file']}${values.aclfile}` === '' && defaultUser === undefined;
   const second = (['requirepass-second', 'requirepass-second-file'] as const).find((name) => values[name] !== '');
   if (isOpen && second !== undefined) throw fatal(loneSecond, places.get(second));
   if (lacksBusProtection(values)) throw fatal(openBusAtStart, places.get('cluster-bus-port-protected-mode'));

@@ -99,7 +99,8 @@ function ofConfiguration(info: Fields): Finding[] {
     return [problem(filesDiffer, 'warning', 'the configuration files cannot be read', 'The next start would fail. "tessera group diff" says why.')];
   }
   return [Number(info.get('group_files_differences')) > 0 && problem(filesDiffer, 'warning', 'the configuration files differ from what runs',
-    '"tessera group diff" shows how. Correct them, or if they are right, put them in force with "tessera group apply".')];
+    '"tessera group diff" shows how. Correct them, or if they are right, ' +
+      'put them in force with "tessera group apply".')];
 }
 
 function ofMemory(info: Fields, rejections: readonly string[]): Finding[] {

@@ -57,7 +57,8 @@ export class NodeIndexes implements Indexes {
   async execute(commands: readonly (readonly string[])[], db = 0): Promise<unknown> {
     const client = new InternalClient(this.#host.door, { db });
     try {
-      return await client.execute(Buffer.concat(commands.map((words) => encodeWords(words.map((word) => Buffer.from(word, 'latin1'))))));
+      const encoded = commands.map((words) => encodeWords(words.map((word) => Buffer.from(word, 'latin1'))));
+      return await client.execute(Buffer.concat(encoded));
     } finally {
       client.close();
     }

@@ -219,9 +219,12 @@ test.each([
   ['', reading.trim(), 1],
 ])('a blessed key whose BLESS gets "%s" is deleted only if no mark is lost by it', async (answer, reply, kept) => {
   const { client } = sources[0]!;
-  target.begin(at(([word]) => word === 'BLESS', answer === '' ? close : (_, socket) => void socket.write(`${answer}\r\n`)));
+  target.begin(
+    at(([word]) => word === 'BLESS', answer === '' ? close : (_, socket) => void socket.write(`${answer}\r\n`)),
+  );
   await client.pipeline([['MSET', 'a', 1, 'b', 2], ['BLESS', 'SET', 'a', 'NO-EVICT']]);
   const raw = await client.callRaw('MIGRATE', '127.0.0.1', target.port, '', 0, 10_000, 'KEYS', 'a', 'b', 'none');
-  expect([String(raw).trim(), await client.call('EXISTS', 'a'), await client.call('EXISTS', 'b')]).toEqual([reply, kept, 0]);
+  expect([String(raw).trim(), await client.call('EXISTS', 'a'), await client.call('EXISTS', 'b')])
+    .toEqual([reply, kept, 0]);
   expect(target.seen.filter((line) => line.includes('BLESS'))).toHaveLength(1);
 });

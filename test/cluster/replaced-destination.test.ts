@@ -99,7 +99,7 @@ describe('behind the back of an import', () => {
   });
 });
 
-test('a replica that is promoted during an import drops its copies, and the next import brings no deleted key', async () => {
+test('a replica promoted during an import drops its copies, and the next one brings no deleted key', async () => {
   // The test speaks as the source does, so that the import is under way for as long as it takes.
   const say = async (...words: readonly (string | number | Uint8Array)[]): Promise<string> => String(await destination.client.callRaw('CLUSTER', 'SYNCSLOTS', ...words));
   expect(await say('ESTABLISH', taskId, await source.id(), 0, 0)).toBe('+OK\r\n');

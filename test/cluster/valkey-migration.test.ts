@@ -63,7 +63,7 @@ describe.runIf(hasMigrations)('between Tessera and a real Valkey', () => {
     }
   });
 
-  test('a slot stays if a Valkey destination has lost its keys, and moves although keys expire on the way', async () => {
+  test('a slot stays if a Valkey destination has lost its keys, and moves although keys expire meanwhile', async () => {
     const [tessera, valkey] = cluster.members as [ClusterMember, ClusterMember];
     const countThere = (): Promise<unknown> => valkey.client.call('CLUSTER', 'COUNTKEYSINSLOT', 1);
     const move = ['MIGRATESLOTS', 'SLOTSRANGE', 1, 2, 'NODE', await valkey.id()];
@@ -75,11 +75,14 @@ describe.runIf(hasMigrations)('between Tessera and a real Valkey', () => {
     await valkey.client.call('CLUSTER', 'FLUSHSLOT', 1);
     await tessera.client.call('DEBUG', 'PAUSE-WALKS', 0);
     await whenIdle(tessera);
-    expect((await jobs(tessera))[0]).toMatchObject({ state: 'failed', message: expect.stringContaining('keys in the slots') });
+    expect((await jobs(tessera))[0])
+      .toMatchObject({ state: 'failed', message: expect.stringContaining('keys in the slots') });
     expect(await tessera.client.call('GET', '{Qi}kept')).toBe('v');
 
     await tessera.client.call('DEBUG', 'SET-ACTIVE-EXPIRE', 0);
-    await tessera.client.pipeline([['SET', '{Qi}text', 'v', 'PX', 1], ['SADD', '{Qi}set', 'm'], ['PEXPIRE', '{Qi}set', 1]]);
+    await tessera.client.pipeline([
+      ['SET', '{Qi}text', 'v', 'PX', 1], ['SADD', '{Qi}set', 'm'], ['PEXPIRE', '{Qi}set', 1],
+    ]);
     await valkey.when('it has cleaned up', async () => (await jobs(valkey))[0]!['state'] === 'failed');
     await tessera.client.call('CLUSTER', ...move);
     await settled(tessera);

@@ -18,7 +18,10 @@ const notes = 'the notes to a key specification are prose and are left out';
 
 export const differences: readonly Difference[] = [
   { script: 'command', line: /^COMMAND INFO (set|getex|GET set)$/, reason: notes },
-  { script: 'command', line: /^COMMAND INFO (client|cluster|config)$/, reason: 'has the subcommands of newer versions and of Valkey' },
+  {
+    script: 'command', line: /^COMMAND INFO (client|cluster|config)$/,
+    reason: 'has the subcommands of newer versions and of Valkey',
+  },
   { script: 'bitmap', line: 'COMMAND LIST FILTERBY ACLCAT bitmap', reason: 'has BITRANGEINTARRAY, which is newer' },
   {
     script: 'client', line: 'CLIENT SETNAME "a\\x00b"', reason: defect,

@@ -28,7 +28,8 @@ describe.runIf(isLong && has('helm'))('with helm', () => {
       { from: [{ podSelector: { matchLabels: expect.any(Object) } }], ports: [{ port: 6379 }, { port: 16379 }] },
       { ports: [{ port: 6379 }, { port: 8080 }] },
     ]);
-    expect(policyOf('mode=cluster,networkPolicy.enabled=true').spec.ingress.map(({ from }: { from: unknown[] }) => from.length)).toEqual([1, 1, 1]);
+    const { ingress } = policyOf('mode=cluster,networkPolicy.enabled=true').spec;
+    expect(ingress.map(({ from }: { from: unknown[] }) => from.length)).toEqual([1, 1, 1]);
     expect([policyOf('mode=group'), policyOf('mode=cluster,tls.existingSecret=tls')]).toEqual([undefined, undefined]);
   });
 
@@ -39,9 +40,12 @@ describe.runIf(isLong && has('helm'))('with helm', () => {
   });
 
   test.each([
-    ['cores=2', 'maxmemory 1536mb'], ['resources.limits.memory=1.5G', 'maxmemory 1011mb'], ['cores=4', 'maxmemory 1332mb'], ['config.maxmemory=0', 'maxmemory 0'],
-    ['config.appendonly=false', 'appendonly no'], ['config.save=', 'save ""'], ['config.maxmemory=null', 'maxmemory 1536mb'],
-    ['archive.url=s3://bucket/shop,config.archive-buffer-size=1gb', 'maxmemory 666mb'], ['config.maxmemory=1000000000', 'maxmemory 1000000000'],
+    ['cores=2', 'maxmemory 1536mb'], ['resources.limits.memory=1.5G', 'maxmemory 1011mb'],
+    ['cores=4', 'maxmemory 1332mb'], ['config.maxmemory=0', 'maxmemory 0'],
+    ['config.appendonly=false', 'appendonly no'], ['config.save=', 'save ""'],
+    ['config.maxmemory=null', 'maxmemory 1536mb'],
+    ['archive.url=s3://bucket/shop,config.archive-buffer-size=1gb', 'maxmemory 666mb'],
+    ['config.maxmemory=1000000000', 'maxmemory 1000000000'],
     ['mode=group', 'group-present-as-primary yes'], ['group.presentAsPrimary=false', 'group-present-as-primary no'],
     ['users.a.rules=,users.a.existingSecret=all,users.a.passwordKey=k', 'user-password-file a /secrets/users/a/k /secrets/users/a/second-k'],
   ])('%s gives %s', (setting, line) => {
@@ -49,7 +53,8 @@ describe.runIf(isLong && has('helm'))('with helm', () => {
   });
 
   test.each([
-    ['mode=sentinel', 'mode'], ['group.members=4', 'members'], ['resources.limits.memory=256Mi', 'has to be at least 288Mi'], ['mode=single,witness=true', 'witness needs'],
+    ['mode=sentinel', 'mode'], ['group.members=4', 'members'],
+    ['resources.limits.memory=256Mi', 'has to be at least 288Mi'], ['mode=single,witness=true', 'witness needs'],
     ['mode=cluster,cluster.primaries=2', 'needs witness=true'], ['config.port=7000', 'the chart decides it'], ['config.requirepass-file=/x', 'the chart decides it'],
     ['mode=cluster,persistence.enabled=false', 'would lose all data'], ['cluster.primaries=5', 'need mode=cluster'], ['archive.keySecret=key', 'need archive.url'],
     ['archive.url=file:///backups', 'a volume of its own'], ['config.shards=16', 'set cores'], ['config.maxmemory=4gb', 'has to be below'],

@@ -45,7 +45,9 @@ async function play(): Promise<void> {
   }
   await step('rolling upgrade', async () => {
     await set.apply(...settings, 'resources.limits.memory=1Gi', 'config.maxmemory-policy=volatile-lru');
-    for (const ordinal of set.pods.keys()) assert.match(await ask(ordinal, 'INFO', 'memory'), /maxmemory:698351616\r[^]*maxmemory_policy:volatile-lru/);
+    for (const ordinal of set.pods.keys()) {
+      assert.match(await ask(ordinal, 'INFO', 'memory'), /maxmemory:698351616\r[^]*maxmemory_policy:volatile-lru/);
+    }
   });
   await step('deleted primary', async () => await set.replace(await findRole('master'), 'deleted'));
   if (kind === 'group') {

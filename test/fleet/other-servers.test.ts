@@ -9,7 +9,9 @@ const redisWithMigration = commandOf('8.8.0') ?? commandOf('8.6.3');
 const pairs = [
   ...(redis === undefined ? [] : [['Redis', 'Tessera', 'key by key', redis.command, undefined] as const]),
   ...(redisWithMigration === undefined ? [] : [['Redis', 'Redis', 'atomically', redisWithMigration, redisWithMigration] as const]),
-  ...(valkey?.name.includes(' 9.') === true ? [['Valkey', 'Tessera', 'key by key', valkey.command, undefined] as const] : []),
+  ...(valkey?.name.includes(' 9.') === true
+    ? [['Valkey', 'Tessera', 'key by key', valkey.command, undefined] as const]
+    : []),
 ];
 
 test.runIf(pairs.length > 0).each(pairs)('slots move from %s to %s %s, and a backup has both', async (_from, _to, how, ...programs) => {

@@ -160,7 +160,7 @@ describe.each(hasRedis() ? ['redis', ...longOnly('tessera')] : ['tessera'])('fro
     await following.end();
   });
 
-  test.each([[[]], [['--merge']]])("a flush of the source spares the writes of clients that have switched, with %j", async (options) => {
+  test.each([[[]], [['--merge']]])('a flush of the source spares writes after the switch, with %j', async (options) => {
     const following = new Following([urlOf(source), urlOf(target), '--db', '0:1', ...options]);
     await following.says(/clients can switch/);
     await run(to, ['SET order new']);

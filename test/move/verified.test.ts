@@ -21,7 +21,8 @@ beforeAll(async () => {
 });
 
 function load(name: string, result: number): string[] {
-  return ['FUNCTION', 'LOAD', `#!lua name=${name}\nredis.register_function("${name}", function() return ${result} end)`];
+  const code = `#!lua name=${name}\nredis.register_function("${name}", function() return ${result} end)`;
+  return ['FUNCTION', 'LOAD', code];
 }
 
 /** Returns the exit code of `compare`, and its differences. */

@@ -53,7 +53,9 @@ describe.runIf(isLinux)('under ulimit -v', () => {
 
   test.runIf(isLong)('a replica without memory for a write is out of sync until the data fits', async () => {
     const ports = await claimPorts(2);
-    const lines = ['shards 2', 'io-threads 1', `group "${listOf(ports)}"`, 'group-timeout 3600000', 'value-compression no'];
+    const lines = [
+      'shards 2', 'io-threads 1', `group "${listOf(ports)}"`, 'group-timeout 3600000', 'value-compression no',
+    ];
     const refused = await launch(within(3_000_000), lines);
     await refused.exited;
     const limit = within(Number(/at least (\d+)/.exec(refused.log)![1]));
@@ -106,14 +108,16 @@ describe.runIf(isLinux && spawnSync('cc', ['--version']).status === 0)('where di
   });
 });
 
-test.runIf(canForbidCalls)("resident rings are counted without mincore, for which systemd's @system-service kills", async () => {
+test.runIf(canForbidCalls)("rings are counted without mincore, for which systemd's @system-service kills", async () => {
   const script = new URL('../support/without-system-calls.ts', import.meta.url).pathname;
   const filter = [process.execPath, script, '--kill', process.arch === 'arm64' ? '232' : '27'];
   const server = await (await launch(filter, ['shards 1'])).ready();
   const client = await connect(server);
   // A script of this size runs on a worker, so it passes through a ring.
   expect(await client.call('EVAL', `return 1 -- ${'x'.repeat(100_000)}`, 0)).toBe(1);
-  await until('they are counted', async () => /^mem_process_rings:[1-9]/m.test(String(await client.call('INFO', 'memory'))));
+  await until('they are counted', async () =>
+    /^mem_process_rings:[1-9]/m.test(String(await client.call('INFO', 'memory'))),
+  );
   await server.kill();
 });
 

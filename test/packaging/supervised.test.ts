@@ -25,7 +25,10 @@ interface Started {
 /** Starts a server with a pid file, in a process group of its own. */
 async function start(command: readonly string[], options: readonly string[], environment: Record<string, string> = {}): Promise<Started> {
   const [dir, port] = [makeTempDir('supervised'), await claimPort()];
-  const [program, ...words] = [...command, '--port', String(port), '--bind', '127.0.0.1', '--shards', '1', '--dir', dir, '--pidfile', 'pid', ...options];
+  const [program, ...words] = [
+    ...command, '--port', String(port), '--bind', '127.0.0.1', '--shards', '1', '--dir', dir, '--pidfile', 'pid',
+    ...options,
+  ];
   const child = spawn(program!, words, { cwd: root, detached: true, stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, ...environment } });
   onTestFinished(() => {
     if (child.exitCode === null && child.signalCode === null) process.kill(-child.pid!, 'SIGKILL');

@@ -62,7 +62,9 @@ export class Page {
     const { sessionId } = await this.#call('Target.attachToTarget', { targetId, flatten: true }, false);
     this.#tabs.push({ targetId, sessionId });
     for (const domain of ['Runtime', 'Log', 'Page']) await this.#call(`${domain}.enable`);
-    await this.#call('Emulation.setDeviceMetricsOverride', { width, height, deviceScaleFactor: 1, mobile: width < 600 });
+    await this.#call('Emulation.setDeviceMetricsOverride', {
+      width, height, deviceScaleFactor: 1, mobile: width < 600,
+    });
     await this.#call('Page.navigate', { url });
   }
 

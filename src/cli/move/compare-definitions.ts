@@ -62,7 +62,8 @@ function differenceOf(from: ReturnType<Listing['get']>, to: ReturnType<Listing['
     const other = to[part];
     if (value === undefined || other === undefined || value === other) continue;
     if (part === 'code') return 'the code differs';
-    return `${part}: ${keyText(value, shownBytesMax)} in the source, and ${keyText(other, shownBytesMax)} in the target`;
+    const [inSource, inTarget] = [keyText(value, shownBytesMax), keyText(other, shownBytesMax)];
+    return `${part}: ${inSource} in the source, and ${inTarget} in the target`;
   }
   return undefined;
 }

@@ -66,7 +66,9 @@ export class Definitions {
   /** Takes the modules whose data in a snapshot was not read. Throws CommandError. */
   checkModules(names: Iterable<string>): void {
     const { source } = this.#parts;
-    for (const name of names) this.#leaveOut(`${source.name} has data of the module ${name}, which Tessera cannot read`);
+    for (const name of names) {
+      this.#leaveOut(`${source.name} has data of the module ${name}, which Tessera cannot read`);
+    }
   }
 
   /** Executes a command that changes indexes. */

@@ -87,7 +87,8 @@ export const moveCommands: readonly Command[] = [
     name: 'compare',
     summary: 'checks that two servers have the same data',
     details: `It compares keys, values, expiry times, functions and indexes, and changes nothing. What differs is read
-      again, since an import may be about to copy it. ${logins} The exit code is 1 for a difference, and 3 for a failure.`,
+      again, since an import may be about to copy it. ${logins} The exit code is 1 for a difference, and 3 for a
+      failure.`,
     arguments: {
       ...pairArguments,
       tolerance: integer('MS', 0, 999_999, 'by how much expiry times may differ').default(1000),

@@ -47,7 +47,8 @@ function inOrder(call: DoorCall): void | Promise<void> {
   const filters = readFilters(call);
   if (typeof filters === 'string') return call.fail(filters);
   if (metric === 'memory-bytes') return byMemory(call, slotStatistics, filters);
-  return reply(call, slotStatistics, first(slotStatistics.ownSlots(), (slot) => figure(slotStatistics, slot, metric), filters));
+  const slots = first(slotStatistics.ownSlots(), (slot) => figure(slotStatistics, slot, metric), filters);
+  return reply(call, slotStatistics, slots);
 }
 
 async function byMemory({ reply: to, session }: DoorCall, statistics: SlotStatistics, filters: Filters): Promise<void> {

@@ -66,7 +66,8 @@ export const sintercard = cardRow(
   (_, operands) => countWalked(operands, common),
 );
 export const sunioncard = cardRow(
-  'sunioncard', { since: '8.10.0', summary: 'Counts what any of some sets has.', complexity: allMembers }, countAny, true,
+  'sunioncard', { since: '8.10.0', summary: 'Counts what any of some sets has.', complexity: allMembers },
+  countAny, true,
 );
 export const sdiffcard = cardRow(
   'sdiffcard', { since: '8.10.0', summary: 'Counts what a set has and none of some others.', complexity: allMembers },
@@ -94,7 +95,8 @@ function storeRow(name: string, summary: string, complexity: string, event: KeyE
 }
 
 function cardRow(
-  name: string, text: Pick<CommandText, 'since' | 'summary' | 'complexity'>, count: (call: Call, operands: Operand[]) => number,
+  name: string, text: Pick<CommandText, 'since' | 'summary' | 'complexity'>,
+  count: (call: Call, operands: Operand[]) => number,
   mayApproximate = false,
 ): ShardCommand {
   return shardRow(name, {

@@ -100,7 +100,8 @@ export const ofAny: Walk = {
 export const onlyInFirst: Walk = {
   begin(operands) {
     sortBySize(operands, 1, -1);
-    for (difference.end = operands.length; difference.end > 1 && operands[difference.end - 1]!.size === 0;) difference.end--;
+    difference.end = operands.length;
+    while (difference.end > 1 && operands[difference.end - 1]!.size === 0) difference.end--;
     beginMembers(operands[0]!);
   },
   next(operands) {

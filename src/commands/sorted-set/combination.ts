@@ -54,7 +54,9 @@ export function countCommon(operands: Operand[], limit: number): number {
 /** Makes what only the first operand has. */
 export function subtract(operands: readonly Operand[], keyspace: Keyspace, made: MadeMembers): void {
   const first = operands[0]!;
-  if (first.size * (operands.length - 1) > lookUpsPerMember * totalSize(operands)) return subtractUnion(operands, keyspace, made);
+  if (first.size * (operands.length - 1) > lookUpsPerMember * totalSize(operands)) {
+    return subtractUnion(operands, keyspace, made);
+  }
   for (let member = first.first(); member !== undefined; member = first.next()) {
     if (othersAgree(operands, member, false)) made.add(member, member.score);
   }

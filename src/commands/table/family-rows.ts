@@ -12,7 +12,9 @@ export const familyCommands: readonly CommandRow[] = families.flatMap((family) =
 
 function rowsOf(family: Family, { group, aclCategory, rows }: CommandGroup): CommandRow[] {
   const { shardRow, doorRow, containerRow } = familyOf(group, [aclCategory]);
-  const row = (name: string, { place, isWeighed, spansNodes, acl = [], ...facts }: FamilyRow, handlerName: string): ShardCommand | DoorCommand => (place === 'door'
+  const row = (
+    name: string, { place, isWeighed, spansNodes, acl = [], ...facts }: FamilyRow, handlerName: string,
+  ): ShardCommand | DoorCommand => (place === 'door'
     ? doorRow(name, { ...facts, acl: [aclCategory, ...acl], isNotForScripts: true, execute: lazyHandler(family, 'doorHandlers', handlerName) })
     : shardRow(name, {
       ...facts, acl: [aclCategory, ...acl], ...(place && { place }), ...(isWeighed && { weigh: lazyHandler<Call, number>(family, 'weights', handlerName) }),

@@ -98,7 +98,8 @@ export const clusterOptions = {
   'repl-rdb-channel': yesNo(false, oneLink),
   'dual-channel-replication-enabled': yesNo(false, oneLink),
   'propagation-error-behavior': oneOf(
-    'ignore', ['ignore', 'panic', 'panic-on-replicas'], foreign('a command that fails on a replica ends its link, and a full sync follows'),
+    'ignore', ['ignore', 'panic', 'panic-on-replicas'],
+    foreign('a command that fails on a replica ends its link, and a full sync follows'),
   ),
 };
 

@@ -11,7 +11,10 @@ export const directives: readonly Directive[] = [
   { name: 'search-default-dialect', kind: 'integer', usual: 1, min: 1, max: dialectMax, onlyTunes: true },
   { name: 'search-default-scorer', kind: 'choice', usual: 'bm25std', choices: scorers.map((name) => name.toLowerCase()), onlyTunes: true },
   { name: 'search-bm25std-tanh-factor', kind: 'integer', usual: 4, min: 1, max: 10_000, onlyTunes: true },
-  { name: 'search-max-prefix-expansions', kind: 'integer', usual: countMax, min: 1, max: Number.MAX_SAFE_INTEGER, onlyTunes: true },
+  {
+    name: 'search-max-prefix-expansions', kind: 'integer', usual: countMax, min: 1, max: Number.MAX_SAFE_INTEGER,
+    onlyTunes: true,
+  },
   { name: 'search-min-prefix', kind: 'integer', usual: 1, min: 1, max: countMax, onlyTunes: true },
   { name: 'search-min-stem-len', kind: 'integer', usual: 4, min: 2, max: countMax, onlyTunes: true },
   { name: 'search-max-search-results', kind: 'integer', usual: 1_000_000, min: 0, max: countMax, onlyTunes: true },

@@ -21,7 +21,8 @@ const handlers: Record<string, Handler> = {
   'ts.add': add, 'ts.alter': alter, 'ts.create': create, 'ts.createrule': createRule, 'ts.decrby': decrby, 'ts.del': del, 'ts.deleterule': deleteRule,
   'ts.get': get, 'ts.incrby': incrby, 'ts.info': info, 'ts.madd': madd, '_ts.peer': replyPart,
   ...Object.fromEntries(queryNames.map((name) => [name, (call: Call) => queryHere(call, name)])),
-  'ts.nrange': (call) => joinedRanges(call, false), 'ts.nrevrange': (call) => joinedRanges(call, true), 'ts.read': readOn,
+  'ts.nrange': (call) => joinedRanges(call, false), 'ts.nrevrange': (call) => joinedRanges(call, true),
+  'ts.read': readOn,
   'ts.range': (call) => range(call, false), 'ts.revrange': (call) => range(call, true),
 };
 

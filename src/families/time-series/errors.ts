@@ -67,9 +67,14 @@ export const noSelectedLabels = tsdb('SELECT_LABELS should have at least 1 param
 export const groupBeforeFilter = tsdb('GROUPBY should always come after filter');
 export const invalidReducer = tsdb('Invalid reducer type');
 export const tooManyGroupTimes = tsdb('a group may have more than 5000000 timestamps, use a shorter range, AGGREGATION or COUNT');
-export const needsPeers = tsdb('queries by label are not allowed in a transaction or script in a cluster of several primaries');
-export const partTooLarge = tsdb('a node has too many samples for one query, use a shorter range, AGGREGATION or COUNT');
-export const unfitPeer = (address: string): string => tsdb(`the node at ${address} does not answer other nodes' queries by label`);
+export const needsPeers = tsdb(
+  'queries by label are not allowed in a transaction or script in a cluster of several primaries',
+);
+export const partTooLarge = tsdb(
+  'a node has too many samples for one query, use a shorter range, AGGREGATION or COUNT',
+);
+export const unfitPeer = (address: string): string =>
+  tsdb(`the node at ${address} does not answer other nodes' queries by label`);
 export const slotsMoved = 'TRYAGAIN Slots have moved during the query';
 export const clusterDown = 'CLUSTERDOWN The cluster is down';
 export const groupOfSeveralAggregators = tsdb('GROUPBY is not allowed when multiple aggregators are specified');

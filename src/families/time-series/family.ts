@@ -97,7 +97,8 @@ const rows: Record<string, FamilyRow> = {
   },
   'ts.revrange': range('TS.REVRANGE', 'newest'),
   '_ts.peer': {
-    ...query, flags: ['admin', 'noscript', 'no_multi'], arity: -5, readsAnyKey: true, showsData: true, databases: 'all', since: '8.8.0',
+    ...query, flags: ['admin', 'noscript', 'no_multi'], arity: -5, readsAnyKey: true, showsData: true, databases: 'all',
+    since: '8.8.0',
     summary: 'Answers another node of the cluster about time series. For nodes only.',
     syntax: '_TS.PEER argument [argument ...] command database slots', complexity: 'As of the command',
   },

@@ -67,7 +67,10 @@ function namesValues({ isWanted, values }: Filter): boolean {
 function candidates(keyspace: Keyspace, filters: readonly Filter[]): Set<number> {
   const { index } = storeOf(keyspace);
   if (filters.length === 0) return index.all();
-  const sized = filters.filter(namesValues).map((filter) => ({ ...filter, size: filter.values.values().reduce((sum, value) => sum + index.count(filter.name, value), 0) }));
+  const sized = filters.filter(namesValues).map((filter) => ({
+    ...filter,
+    size: filter.values.values().reduce((sum, value) => sum + index.count(filter.name, value), 0),
+  }));
   const { name, values } = sized.reduce((best, filter) => (filter.size < best.size ? filter : best));
   const heads = new Set<number>();
   for (const value of values) index.collect(name, value, heads);
@@ -75,7 +78,9 @@ function candidates(keyspace: Keyspace, filters: readonly Filter[]): Set<number>
 }
 
 function passes(labels: readonly string[], filters: readonly Filter[]): boolean {
-  if (filters.length <= scannedFiltersMax) return filters.every((filter) => hasLabel(labels, filter) === filter.isWanted);
+  if (filters.length <= scannedFiltersMax) {
+    return filters.every((filter) => hasLabel(labels, filter) === filter.isWanted);
+  }
   const byName = Map.groupBy(labels, (_, i) => labels[i - (i % 2)]);
   return filters.every((filter) => hasLabel(byName.get(filter.name) ?? [], filter) === filter.isWanted);
 }

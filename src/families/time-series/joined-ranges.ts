@@ -17,7 +17,8 @@ export function joinedRanges(call: Call, isReverse: boolean): void {
   const common = readRangeQuery(call, 2 + keyCount, isReverse, keyCount);
   const listsAt = findWord(call, keyCount + 4, 'aggregation');
   const queries = Array.from({ length: keyCount }, (_, i) => ({
-    ...common, aggregation: common.aggregation && { ...common.aggregation, ...readAggregation(call, listsAt, i, keyCount) },
+    ...common,
+    aggregation: common.aggregation && { ...common.aggregation, ...readAggregation(call, listsAt, i, keyCount) },
   }));
   const widths = queries.map(({ aggregation }) => aggregation?.aggregators.length ?? 1);
   const width = widths.reduce((sum, each) => sum + each);

@@ -22,7 +22,8 @@ const groupTimesMax = 5_000_000;
 const optionWords = ['filter', 'latest', 'count', 'align', 'aggregation', 'filter_by_ts', 'filter_by_value', 'groupby', 'reduce', 'withlabels', 'excludeempty'];
 
 function queryIndex(call: Call): Findings {
-  return { form: { kind: 'keys' }, found: findMatches(call, parseFilters(textsOf(call, 1, call.argc))).map(withoutRows) };
+  const found = findMatches(call, parseFilters(textsOf(call, 1, call.argc))).map(withoutRows);
+  return { form: { kind: 'keys' }, found };
 }
 
 function withoutRows({ key, labels }: Match): Found {
@@ -36,7 +37,10 @@ function queryLabels(call: Call): Findings {
   if (call.argc !== filterAt && !isWord(call, filterAt, 'filter')) rejectArity(call);
   if (call.argc === filterAt + 1) reject(errors.emptyFilter);
   const matches = findMatches(call, call.argc === filterAt ? [] : parseFilters(textsOf(call, filterAt + 1, call.argc)));
-  return { form: { kind: 'labels', ...(wantsValues && { valuesOf: call.latin1(2) }) }, found: matches.map(withoutRows) };
+  return {
+    form: { kind: 'labels', ...(wantsValues && { valuesOf: call.latin1(2) }) },
+    found: matches.map(withoutRows),
+  };
 }
 
 function mget(call: Call): Findings {
@@ -69,7 +73,9 @@ function mrange(call: Call, isReverse: boolean): Findings {
   const groups = groupAt === 0 ? undefined : readGroups(call, groupAt, query, shown);
   const read = ({ series }: Match, sink: RowSink, asked = query): number =>
     readRange(series, asked, query.isLatest ? openBucketOf(call, series) : undefined, sink);
-  const matches = findMatches(call, filters).filter((match) => !excludesEmpty || read(match, () => {}, { ...query, count: 1 }) > 0);
+  const matches = findMatches(call, filters).filter(
+    (match) => !excludesEmpty || read(match, () => {}, { ...query, count: 1 }) > 0,
+  );
   expectFewBuckets(call, matches.map(({ series }) => series), query);
   const listed = groups === undefined ? matches : membersOf(matches, groups.label, query);
   return {
@@ -92,7 +98,10 @@ function readGroups(call: Call, at: number, { aggregation, isReverse, count }: R
   const reducer = aggregatorNamed(call.latin1(at + 3));
   if (reducer === undefined || reducer === 'first' || reducer === 'last' || reducer === 'twa') reject(errors.invalidReducer);
   if (aggregation !== undefined && aggregation.aggregators.length > 1) reject(errors.groupOfSeveralAggregators);
-  return { kind: 'groups', label: call.latin1(at + 1), reducer, shown, isReverse, count: Math.min(count, Number.MAX_SAFE_INTEGER) };
+  return {
+    kind: 'groups', label: call.latin1(at + 1), reducer, shown, isReverse,
+    count: Math.min(count, Number.MAX_SAFE_INTEGER),
+  };
 }
 
 /** Returns the matches that have the label. Rejects a query with a group that may be too large. */

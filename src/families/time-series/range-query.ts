@@ -34,7 +34,8 @@ export function readRangeQuery(call: Call, first: number, isReverse: boolean, li
   const [from, to] = readBounds(call, first);
   const find = (word: string): number => findWord(call, first + 2, word);
   return {
-    from, to, isReverse, isLatest: find('latest') !== 0, count: readCount(call, first + 2, listCount), aggregation: readBuckets(call, first, find, listCount),
+    from, to, isReverse, isLatest: find('latest') !== 0, count: readCount(call, first + 2, listCount),
+    aggregation: readBuckets(call, first, find, listCount),
     values: readValues(call, find('filter_by_value')), times: readTimes(call, find('filter_by_ts')),
   };
 }
@@ -51,7 +52,9 @@ function readCount(call: Call, first: number, listCount: number): number {
   return count > 0 ? count : reject(Number.isNaN(count) ? errors.unparsable('COUNT') : errors.invalidCount);
 }
 
-function readBuckets(call: Call, first: number, find: (word: string) => number, listCount: number): Aggregation | undefined {
+function readBuckets(
+  call: Call, first: number, find: (word: string) => number, listCount: number,
+): Aggregation | undefined {
   const [at, alignAt, emptyAt, positionAt] = [find('aggregation'), find('align'), find('empty'), find('buckettimestamp')];
   if (at === 0) return alignAt === 0 ? undefined : reject(errors.alignWithoutAggregation);
   const { aggregators, duration } = readAggregation(call, at, 0, listCount);

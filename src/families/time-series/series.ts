@@ -163,7 +163,9 @@ export class Series extends Chunks implements Settings {
 
   /** The positions are the ranks of the rules, and from `firstChunkPosition` on the chunks. */
   moveSome(mover: BlockMover, position: number): number {
-    if (position >= firstChunkPosition) return firstChunkPosition + this.moveChunk(mover, position - firstChunkPosition);
+    if (position >= firstChunkPosition) {
+      return firstChunkPosition + this.moveChunk(mover, position - firstChunkPosition);
+    }
     if (position === 0) for (const word of textWords) mover.moveAt(this.head * 2 + word);
     return Rule.move(this.arena, mover, this.head * 2 + Word.rules, position) ? position + 1 : firstChunkPosition;
   }

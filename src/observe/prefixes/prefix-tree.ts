@@ -44,10 +44,13 @@ async function divide(readings: readonly Reading[], stem: string, level: number,
     if (named.has(segment) && (goesOn || !isCut)) (goesOn ? prefixed : whole).add(segment, reading);
     else if (goesOn && separator !== '') starred.add(separator, reading);
   });
-  const prefixes = Array.from(whole, ([segment, own]): Prefix => ({ pattern: stem + escaped(segment), ...factsOf(own), children: [] }));
+  const prefixes = Array.from(whole, ([segment, own]): Prefix => ({
+    pattern: stem + escaped(segment), ...factsOf(own), children: [],
+  }));
   for (const [segment, own] of prefixed) {
     const longer = stem + escaped(segment);
-    prefixes.push({ pattern: `${longer}*`, ...factsOf(own), children: await divide(own, longer, level + 1, leastBytes, pause) });
+    const children = await divide(own, longer, level + 1, leastBytes, pause);
+    prefixes.push({ pattern: `${longer}*`, ...factsOf(own), children });
   }
   for (const [separator, own] of starred) prefixes.push(...await divide(own, `${stem}*${separator}`, level + 1, leastBytes, pause));
   return prefixes.toSorted((a, b) => b.bytes - a.bytes);

@@ -39,7 +39,8 @@ const FOOTER_BYTES = 10;
 const VERSION_MAX = 82;
 /** How the files of programs begin with which people compress snapshots. */
 const compressors = {
-  gzip: '\u001F\u008B', zstd: '(\u00B5/\u00FD', lz4: '\u0004"M\u0018', xz: '\u00FD7zXZ', bzip2: 'BZh', zip: 'PK\u0003\u0004',
+  gzip: '\u001F\u008B', zstd: '(\u00B5/\u00FD', lz4: '\u0004"M\u0018', xz: '\u00FD7zXZ', bzip2: 'BZh',
+  zip: 'PK\u0003\u0004',
 };
 /** The key metadata in which Redis's search module keeps its own numbers of documents. Indexes are built anew here. */
 const documentIds = 'D-ID';
@@ -48,7 +49,8 @@ const documentIds = 'D-ID';
  * and have the same numbers. New ones are numbered downwards, and `lowest` leaves room for them.
  */
 export const Opcode = {
-  lowest: 192, neverEvicted: 241, hashTemplate: 242, command: 242, keyMetadata: 243, slotImport: 243, slotInfo: 244, functions: 245, earlyFunctions: 246, moduleData: 247, idle: 248, frequency: 249,
+  lowest: 192, neverEvicted: 241, hashTemplate: 242, command: 242, keyMetadata: 243, slotImport: 243, slotInfo: 244,
+  functions: 245, earlyFunctions: 246, moduleData: 247, idle: 248, frequency: 249,
   auxiliary: 250, sizes: 251, expiryMs: 252, expirySeconds: 253, database: 254, end: 255,
 } as const;
 const unsealed = { low: 0, high: 0 };

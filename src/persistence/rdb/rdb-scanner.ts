@@ -94,7 +94,8 @@ export class RdbScanner implements ShapeSource {
 
   /** Returns the error for bytes that break the format as it is known, which a newer version may allow. */
   malformed(reason: string): PersistenceError {
-    return this.isNewer ? this.unknown(`${reason}, and the file's format is newer than this server`) : this.damaged(reason);
+    if (!this.isNewer) return this.damaged(reason);
+    return this.unknown(`${reason}, and the file's format is newer than this server`);
   }
 
   compressed(program: string): PersistenceError {

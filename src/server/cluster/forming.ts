@@ -111,7 +111,9 @@ export class Forming {
     const node = this.#node;
     if (action.do === 'meet') {
       const refusal = node.meet(action.ip, action.port, action.busPort);
-      if (refusal !== undefined && refusal !== this.#refusal) this.#host.logger.warning(`Cluster formation: ${refusal}`);
+      if (refusal !== undefined && refusal !== this.#refusal) {
+        this.#host.logger.warning(`Cluster formation: ${refusal}`);
+      }
       this.#refusal = refusal;
       return undefined;
     }

@@ -182,7 +182,10 @@ class Failures {
     }
     this.#count++;
     if (this.#count > failuresShownMax) return;
-    this.#logger.warning(`${name} in the append only file answers with an error, ${isOwn ? 'and is left out' : 'as it did when it was written'}`, { reply, path, offset });
+    const outcome = isOwn ? 'and is left out' : 'as it did when it was written';
+    this.#logger.warning(`${name} in the append only file answers with an error, ${outcome}`, {
+      reply, path, offset,
+    });
   }
 
   end(): void {

@@ -20,7 +20,10 @@ export function watchValues({ pool, logger }: Pick<Host, 'pool' | 'logger'>): (p
 /** Tells what was left out of the file at `path`. */
 export function tellLeftOut(logger: Logger, path: string, { modules, keys: unreadable }: LeftOut): void {
   for (const name of modules) {
-    logger.warning(`${path} holds data of the module ${name} that cannot be read, and skip-unreadable-keys is set, so it is left out`);
+    logger.warning(
+      `${path} holds data of the module ${name} that cannot be read, ` +
+        `and skip-unreadable-keys is set, so it is left out`,
+    );
   }
   if (unreadable.size === 0) return;
   const count = [...unreadable.values()].reduce((sum, each) => sum + each, 0);

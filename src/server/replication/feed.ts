@@ -250,7 +250,8 @@ export class Feed {
     if (softBytes === 0 || owedBytes < softBytes) replica.overSinceMs = 0;
     else if (replica.overSinceMs === 0) replica.overSinceMs = nowMs;
     const isTooSlow = this.#crowdsProcess(replica, owedBytes) ||
-      (hardBytes > 0 && owedBytes >= hardBytes) || (replica.overSinceMs > 0 && nowMs - replica.overSinceMs > softSeconds * 1000);
+      (hardBytes > 0 && owedBytes >= hardBytes) ||
+      (replica.overSinceMs > 0 && nowMs - replica.overSinceMs > softSeconds * 1000);
     if (replica.acknowledged > 0 && this.history.offset - replica.acknowledged < softBytes) replica.hasCaughtUp = true;
     if (!isTooSlow || this.isAwaited(replica) || this.#mayOwe(replica, owedBytes)) return;
     logger.warning(`Client ${replica.name} closed for overcoming of output buffer limits: it is a replica that lacks ${owedBytes} bytes`);

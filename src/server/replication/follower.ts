@@ -459,7 +459,10 @@ export class Follower {
     this.errorCount++;
     this.#parts.host.stats.add(Counter.failedReplays, 1);
     if (!goesOn || this.errorCount > errorsShownMax) return;
-    this.#parts.host.logger.warning('A command of the primary is answered with an error here, so that the data may differ from now on', { reply: message });
+    this.#parts.host.logger.warning(
+      'A command of the primary is answered with an error here, so that the data may differ from now on',
+      { reply: message },
+    );
   }
 
   #change(state: FollowerState): void {

@@ -19,7 +19,9 @@ import { type Load, type Move, restMs, samplePeriodMs, ThreadRule } from './thre
 import { keepsAllWorkers } from './first-workers.ts';
 import type { Workers } from './workers.ts';
 
-type Surroundings = Pick<Host, 'clock' | 'config' | 'door' | 'logger' | 'noteDefect' | 'onFault' | 'pool' | 'stuckShards'>;
+type Surroundings = Pick<
+  Host, 'clock' | 'config' | 'door' | 'logger' | 'noteDefect' | 'onFault' | 'pool' | 'stuckShards'
+>;
 
 /** Only clients that have sent or taken something within this time take load along. */
 const recentMs = 1500;

@@ -61,7 +61,9 @@ test('watching the page causes no errors outside a cluster', async () => {
 
 test('viewers are sent what their users may see', async () => {
   const all = await firstFrame(server.httpPort);
-  expect(all).toMatchObject({ figures: { point: { keys: 2 }, node: { role: 'master' } }, history: expect.any(Array), slow: expect.any(Array) });
+  expect(all).toMatchObject({
+    figures: { point: { keys: 2 }, node: { role: 'master' } }, history: expect.any(Array), slow: expect.any(Array),
+  });
   await server.command('ACL', 'SETUSER', 'viewer', 'on', '>pass', '+slowlog|get');
   expect(await firstFrame(server.httpPort, undefined, 'viewer:pass'))
     .toEqual({ slow: expect.any(Array), isMember: false, databaseCount: 16, process: all.process, isServing: true });

@@ -25,7 +25,9 @@ let server: Server;
 let client: RespClient;
 
 beforeAll(async () => {
-  server = await startTessera({ hasManyCores: true, config: { appendonly: 'no', save: '', 'value-compression-idle': '300' } });
+  server = await startTessera({
+    hasManyCores: true, config: { appendonly: 'no', save: '', 'value-compression-idle': '300' },
+  });
   client = await connect(server);
 }, testMs);
 

@@ -27,7 +27,9 @@ async function figure(name: string): Promise<number> {
 
 test.runIf(memoryReturn() !== undefined)('INFO accounts for the process to within a tenth', async () => {
   let namedBytes = await figure('allocator_resident');
-  for (const part of ['heaps', 'buffers', 'rings', 'program', 'runtime']) namedBytes += await figure(`mem_process_${part}`);
+  for (const part of ['heaps', 'buffers', 'rings', 'program', 'runtime']) {
+    namedBytes += await figure(`mem_process_${part}`);
+  }
   const share = namedBytes / server.residentBytes();
   expect(share).toBeGreaterThan(0.9);
   expect(share).toBeLessThan(1.1);

@@ -15,7 +15,7 @@ test.runIf(process.platform === 'linux')('five threads take less than 155 MB bes
   expect(kilobytes / 1024).toBeLessThan(155);
 });
 
-test.runIf(process.platform === 'linux')('an empty server of 16 cores has two threads, and takes at most 135 MB', async () => {
+test.runIf(process.platform === 'linux')('an empty server of 16 cores has two threads and at most 135 MB', async () => {
   const environment = { TESSERA_HEAD_START: '', TESSERA_ASSERT_ALL: 'no', TESSERA_SKIP_REHEARSAL: 'no' };
   const server = await startTessera({ asOperatorsDo: true, hasManyCores: true, environment });
   await until('the process is small', () => server.residentBytes() <= 135 * 2 ** 20, 60_000);

@@ -18,7 +18,9 @@ afterEach(async () => {
   for (const server of running.splice(0)) await server.kill();
 });
 
-async function start(config: Record<string, string | string[]>, options: StartOptions = {}): Promise<{ server: Server; client: RespClient }> {
+async function start(
+  config: Record<string, string | string[]>, options: StartOptions = {},
+): Promise<{ server: Server; client: RespClient }> {
   const server = await startTessera({ shards: 2, ...options, config });
   running.push(server);
   return { server, client: await connect(server) };

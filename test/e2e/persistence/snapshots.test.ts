@@ -64,7 +64,7 @@ describe('a snapshot', () => {
     expect(await use({ dir: functionsDir }, async (client) => await client.pipeline([['DBSIZE'], ['FCALL', 'answer', 0]]), startRedis)).toEqual([0, 42]);
   });
 
-  test('is written at the end where there are save points, also next to append only files, and not where there are none', async () => {
+  test('is written at the end if and only if there are save points, also next to append only files', async () => {
     const dir = makeTempDir('snapshot');
     await use({ dir, config: { save: '3600 1' } }, async (client) => await client.call('SET', 'a', '1'));
     expect(readdirSync(dir)).toEqual(['dump.rdb']);

@@ -201,7 +201,10 @@ test('a definition that Redis has serialized is restored once', async () => {
   const attributes = await figure('hash', 'attributes');
   await call('FT.DROPINDEX hash');
   expect([await call('_FT._RESTOREIFNX SCHEMA 24', payload.subarray(0, 100)), await call('_FT._RESTOREIFNX SCHEMA 99', payload)])
-    .toMatchObject([{ text: 'ERR The schema cannot be read' }, { text: 'ERR Only the versions 20 to 29 of a schema can be read' }]);
+    .toMatchObject([
+      { text: 'ERR The schema cannot be read' },
+      { text: 'ERR Only the versions 20 to 29 of a schema can be read' },
+    ]);
   expect([await call('_FT._RESTOREIFNX SCHEMA 24', payload), await call('FT._RESTOREIFNX SCHEMA 24', payload), await call('FT._LIST')]).toEqual(['OK', 'OK', ['odd', 'json', 'hash']]);
   expect([await figure('hash', 'attributes'), await keys('other', 'green')]).toEqual([attributes, ['H:2']]);
 });

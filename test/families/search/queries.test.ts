@@ -142,7 +142,7 @@ describe('one node', () => {
     expect(errorOf(await run(single, 'FT.AGGREGATE i * TIMEOUT 1 APPLY', `${'1+'.repeat(5000)}1`))).toBe('Timeout limit was reached');
   });
 
-  test('ends a query without a TIMEOUT after search-timeout: with an error, or if asked with the rows so far', async () => {
+  test('ends a query without a TIMEOUT after search-timeout: with an error, or if asked with its rows', async () => {
     const third = await connect(server);
     await third.pipeline([['HELLO', 3], ['CONFIG', 'SET', 'search-timeout', 20]]);
     const query = ['FT.AGGREGATE i * LOAD 1 @n', ...slowSteps.slice(0, 8)] as const;

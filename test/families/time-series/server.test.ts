@@ -118,7 +118,8 @@ test('a compaction policy gives rules to the series that samples create, which r
   await run('TS.ADD before 1 1', 'MULTI', 'CONFIG SET ts-compaction-policy SUM:10m:60M;max:1000m:0:5m;sum:10m:0;', 'TS.ADD a 1 1 LABELS t x', 'EXEC');
   expect(await withPolicy(client, 'sum:10m')).toBeInstanceOf(ReplyError);
   expect(await client.call('CONFIG', 'GET', 'ts-compaction-policy')).toEqual(['ts-compaction-policy', `${policy};sum:10m:0d`]);
-  await run('MSETEX 1 b_SUM_10 over PXAT 1', 'SET taken_SUM_10 mine', 'TS.INCRBY b 1 TIMESTAMP 1', 'MULTI', 'TS.DECRBY c 1 TIMESTAMP 1', 'EXEC', 'TS.ADD taken 1 1');
+  await run('MSETEX 1 b_SUM_10 over PXAT 1', 'SET taken_SUM_10 mine', 'TS.INCRBY b 1 TIMESTAMP 1');
+  await run('MULTI', 'TS.DECRBY c 1 TIMESTAMP 1', 'EXEC', 'TS.ADD taken 1 1');
   await client.call('EVAL', 'return redis.call("TS.ADD", KEYS[1], 1, 1)', 1, 'd');
   await run('TS.CREATE plain', 'TS.MADD a 2 2 a 11 1 b 11 1 c 11 1 d 11 1 taken 11 1 plain 1 1 before 11 1');
   expect(await keysOf(client)).toEqual([...withDestinations('a', 'b', 'c', 'd', 'taken'), 'before', 'plain'].toSorted());

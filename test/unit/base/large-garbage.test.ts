@@ -28,12 +28,14 @@ function actionsOf(seconds: readonly (number | (() => void))[]): string[] {
 }
 
 test('ordinary work causes no collection, however long it lasts', () => {
-  expect(new Set(actionsOf(Array.from({ length: 200 }, (_, second) => (second % 3 === 2 ? -16 : 8))))).toEqual(new Set(['']));
+  expect(new Set(actionsOf(Array.from({ length: 200 }, (_, second) => (second % 3 === 2 ? -16 : 8)))))
+    .toEqual(new Set(['']));
 });
 
 test('a few megabytes that stay are collected once, in the background', () => {
   const actions = actionsOf([2, 2, 2, ...Array<number>(60).fill(0)]);
-  expect([actions.filter((action) => action !== ''), actions.indexOf('background')]).toEqual([['background', 'trim'], 10]);
+  expect([actions.filter((action) => action !== ''), actions.indexOf('background')])
+    .toEqual([['background', 'trim'], 10]);
 });
 
 test('the heap is collected once when clients that have held much of it are gone', () => {

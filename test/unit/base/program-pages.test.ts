@@ -4,7 +4,8 @@ import { linuxFfi } from '../../../src/base/ffi.ts';
 import { residentFileBytes } from '../../../src/base/system-memory.ts';
 
 function mapping(range: string, rights: string, offset: string, path: string, anonymousKb = 0, swapKb = 0): string {
-  return `${range} ${rights} ${offset} fe:00 77     ${path}\nRss: 8 kB\nAnonymous: ${anonymousKb} kB\nSwap: ${swapKb} kB\n`;
+  const figures = `Rss: 8 kB\nAnonymous: ${anonymousKb} kB\nSwap: ${swapKb} kB\n`;
+  return `${range} ${rights} ${offset} fe:00 77     ${path}\n${figures}`;
 }
 
 test('only pages that the file has as they are count, and none that a thread takes along at its end', () => {

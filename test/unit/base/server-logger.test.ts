@@ -26,7 +26,9 @@ describe('ServerLogger', () => {
   it('hides keys, replies and the messages of exceptions if it is told to', () => {
     const { logger, lines, records } = collected('notice');
     const write = () => {
-      logger.warning('The value of the key "a \\" secret" of database 0 is damaged', { reply: 'ERR secret', offset: 7 });
+      logger.warning('The value of the key "a \\" secret" of database 0 is damaged', {
+        reply: 'ERR secret', offset: 7,
+      });
       logger.warning('Failed', { error: new SyntaxError('bad token in\n"secret"') });
       logger.warning('Failed', { error: 'at the key "secret"' });
     };

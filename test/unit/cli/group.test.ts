@@ -128,7 +128,11 @@ test('a server that has not been added yet is told so', () => {
 });
 
 test.each<[string, Record<string, Answer | string>, string[]]>([
-  ['is gone', { 'a:1': answerOf('a:1', 'member2:address=b:1,role=replica,reachable=0,in_sync=0'), 'b:1': 'Connection refused' }, ['the member b:1 does not answer']],
+  [
+    'is gone',
+    { 'a:1': answerOf('a:1', 'member2:address=b:1,role=replica,reachable=0,in_sync=0'), 'b:1': 'Connection refused' },
+    ['the member b:1 does not answer'],
+  ],
   ['answers the primary only', { 'b:1': 'Connection refused' }, ['b:1 cannot be asked from here: Connection refused']],
   ['tells why its disk fails', { 'b:1': answerOf('b:1', 'aof_last_write_status:err\r\naof_last_write_error:No space left on device') },
     ['b:1: the append-only files cannot be written: No space left on device']],

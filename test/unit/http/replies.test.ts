@@ -13,7 +13,10 @@ interface Sample {
 }
 
 const line = (text: string, value: unknown): Sample => ({ resp: Buffer.from(`${text}\r\n`), value });
-const bulk = (bytes: Buffer): Sample => ({ resp: Buffer.concat([Buffer.from(`$${bytes.length}\r\n`), bytes, Buffer.from('\r\n')]), value: bytes.toString().replaceAll('\ufffd', '\udcff') });
+const bulk = (bytes: Buffer): Sample => ({
+  resp: Buffer.concat([Buffer.from(`$${bytes.length}\r\n`), bytes, Buffer.from('\r\n')]),
+  value: bytes.toString().replaceAll('\ufffd', '\udcff'),
+});
 const array = (items: readonly Sample[]): Sample => (
   { resp: Buffer.concat([Buffer.from(`*${items.length}\r\n`), ...items.map(({ resp }) => resp)]), value: items.map(({ value }) => value) });
 const jsonOf = (resp: Buffer, isBase64 = false): string => [...resultJson(resp, isBase64)].join('');
@@ -23,7 +26,8 @@ const { sample } = fc.letrec<{ sample: Sample }>((tie) => ({
     { maxDepth: 4 },
     fc.constantFrom(line('$-1', null), line('*-1', null), line('+', ''), line('+*3 $5', '*3 $5'), line('-ERR "ö" -1', 'ERR "ö" -1')),
     fc.integer().map((number) => line(`:${number}`, number)),
-    fc.array(fc.constantFrom(...Array.from('*$-1\r\n"ö', (text) => Buffer.from(text)), Buffer.of(255))).map((pieces) => bulk(Buffer.concat(pieces))),
+    fc.array(fc.constantFrom(...Array.from('*$-1\r\n"ö', (text) => Buffer.from(text)), Buffer.of(255)))
+      .map((pieces) => bulk(Buffer.concat(pieces))),
     fc.array(tie('sample'), { maxLength: 4 }).map(array),
   ),
 }));
@@ -46,7 +50,10 @@ test('JSON has the values of a reply', () => {
 });
 
 test('any bytes come back from JSON as they were', () => {
-  const piece = fc.oneof(fc.uint8Array({ maxLength: 3 }), fc.constantFrom('ö', '€', '💀', '\ufffd').map((text) => Buffer.from(text)));
+  const piece = fc.oneof(
+    fc.uint8Array({ maxLength: 3 }),
+    fc.constantFrom('ö', '€', '💀', '\ufffd').map((text) => Buffer.from(text)),
+  );
   fc.assert(fc.property(fc.array(piece).map((pieces) => Buffer.concat(pieces)), (bytes) => {
     const [word] = commandInJson(Buffer.from(`[${jsonOf(bulk(bytes).resp).slice('{"result":'.length, -1)}]`));
     expect(Buffer.from(word!)).toEqual(bytes);

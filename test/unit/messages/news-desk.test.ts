@@ -50,7 +50,9 @@ function tell(
 }
 
 it('hands on the rest after a defect, and has caches forget what they may not have heard of', () => {
-  expect(tell((writer) => writer.text(NewsKind.scriptCall, 'get a'))).toEqual({ told: ['2 invalidate _', '4 invalidate _', '1 message news hello'], defects: ['broken'] });
+  expect(tell((writer) => writer.text(NewsKind.scriptCall, 'get a'))).toEqual({
+    told: ['2 invalidate _', '4 invalidate _', '1 message news hello'], defects: ['broken'],
+  });
 });
 
 it.each([false, true])('tells a client with NOLOOP of expiry behind its command (unrelated: %s)', (isByNoClient) => {

@@ -31,7 +31,9 @@ export class FakeNode implements InfoSource {
   readonly stats = ShardStats.create(commandNames.length);
   readonly pool = {
     control: {
-      scripts: { count: 0, usedBytes: 0, evictedCount: 0, functions: { libraries: [], functionCount: 0, usedBytes: 0 } },
+      scripts: {
+        count: 0, usedBytes: 0, evictedCount: 0, functions: { libraries: [], functionCount: 0, usedBytes: 0 },
+      },
       memory: { process: { roomBytes: [0] } },
     },
     keyspaces: this.shards.map(keysOf),

@@ -13,7 +13,9 @@ function feedWithReplica(pauses: string[] = []) {
   const pause = { has: (reason: string) => pauses.includes(reason) };
   const door = { pause, closeNow: () => done.push('closed'), push: (_: Session, bytes: Uint8Array) => done.push(Buffer.from(bytes).toString()) };
   const host = { config: { values: defaultValues() }, clock: { now: () => 0 }, stats: { add: () => undefined }, door };
-  Object.assign(host, { logger: { warning: () => undefined }, pool: { control: { memory: { process: { pressure: 0 } } } } });
+  Object.assign(host, {
+    logger: { warning: () => undefined }, pool: { control: { memory: { process: { pressure: 0 } } } },
+  });
   const feed = new Feed(host as unknown as SendingHost, { offset: 0 } as History);
   const session = { who: {}, connection: { peerAddress: '127.0.0.1:1', receivedBytes: 0, output: { pendingBytes: 0 } } };
   const replica = new Replica(session as unknown as Session, 0);

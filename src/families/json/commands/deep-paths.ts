@@ -86,7 +86,9 @@ export function creationSteps(call: Call, key: number, entry: number, valueDepth
     for (let i = 0; i < matches.count; i++) if (matches.depthOf(matches.place(i)) + names.length + valueDepth > depthMax) throw new JsonError(tooDeep);
   }
   // The deepest level comes first, so that no step finds what another has created.
-  return starts.flatMap((start) => names.map((_, level) => ({ parents: parentsOf(start, level), missing: names.slice(level) })).toReversed());
+  return starts.flatMap((start) =>
+    names.map((_, level) => ({ parents: parentsOf(start, level), missing: names.slice(level) })).toReversed(),
+  );
 }
 
 /** Returns the places of the objects that a step adds to. They are valid until the next selection. */
@@ -123,7 +125,9 @@ export function createPath(call: Call, key: number, entry: number, steps: readon
 function plainPath(parents: readonly Segment[], name: string): string | undefined {
   if (!isSingular(parents)) return undefined;
   const places = parents.map(({ selectors: [only] }) =>
-    (only!.kind === 'name' ? `["${Buffer.from(only!.name).toString('latin1')}"]` : `[${(only as { index: number }).index}]`));
+    (only!.kind === 'name'
+      ? `["${Buffer.from(only!.name).toString('latin1')}"]`
+      : `[${(only as { index: number }).index}]`));
   const text = `$${places.join('')}["${name}"]`;
   return text.includes('\\') ? undefined : text;
 }

@@ -55,7 +55,9 @@ function logWithoutNx(call: Call): void {
   noteChange(call, 1, setCommand.event);
   beginEffect(call, 1, setCommand.name, call.argc - 2);
   for (let i = 2; i < call.argc; i++) {
-    if (i < 4 || !conditions.has(call.latin1(i).toLowerCase())) call.effects.bytes(call.bytes, call.offset(i), call.length(i));
+    if (i < 4 || !conditions.has(call.latin1(i).toLowerCase())) {
+      call.effects.bytes(call.bytes, call.offset(i), call.length(i));
+    }
   }
 }
 
@@ -151,9 +153,11 @@ function depthOfValue(call: Call, key: number): number {
 
 /** Whether the key or a part of the path is missing, and is to be created. */
 function needsSeed(call: Call, key: number, condition: number): boolean {
-  if (!maySeed(call, key) || (condition === Condition.isAbsent && !isSingular(pathAt(call, key + 1).segments))) return false;
+  if (!maySeed(call, key)) return false;
+  if (condition === Condition.isAbsent && !isSingular(pathAt(call, key + 1).segments)) return false;
   const [entry, depth] = [findForWrite(call, key), depthOfValue(call, key)];
-  return entry === 0 || creationSteps(call, key, entry, depth).some((step) => lacking(call, key, entry, step).length > 0);
+  if (entry === 0) return true;
+  return creationSteps(call, key, entry, depth).some((step) => lacking(call, key, entry, step).length > 0);
 }
 
 /** Creates the key, and the path with null at its end. */

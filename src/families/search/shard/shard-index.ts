@@ -323,7 +323,8 @@ export class ShardIndex {
     const name = (): string => latin1(bytes, offset, length);
     const extractor = this.#extractor ??= new Extractor(this.definition, this.#source);
     try {
-      if (!this.#source.open(this.definition.keyType, slot, this.#keyspace.find(0, slot, bytes, offset, length), nowMs) || !extractor.accepts(name)) return undefined;
+      const found = this.#keyspace.find(0, slot, bytes, offset, length);
+      if (!this.#source.open(this.definition.keyType, slot, found, nowMs) || !extractor.accepts(name)) return undefined;
       const extract = extractor.extract(this.stemmedBytesMin);
       yield* extractor.split(extract);
       return extract;
@@ -443,7 +444,8 @@ export class ShardIndex {
     const { documents } = this;
     for (const { field, number, vectors } of this.columns) {
       if (vectors === undefined) continue;
-      const nodes = vectors.nodesFor(extract.vectors[field] ?? [], key, old === 0 || !this.readers.isEmpty ? [] : this.documents.valuesOf(old, number));
+      const reusable = old === 0 || !this.readers.isEmpty ? [] : this.documents.valuesOf(old, number);
+      const nodes = vectors.nodesFor(extract.vectors[field] ?? [], key, reusable);
       this.#keyspace.arena.f64.set(nodes, documents.valuesAt(document, number));
       for (const node of nodes) vectors.setDocument(node, document);
     }
@@ -483,7 +485,11 @@ export class ShardIndex {
 
   #removeVectors(document: number): void {
     for (const { vectors, number } of this.columns) {
-      if (vectors !== undefined) for (const node of this.documents.valuesOf(document, number)) if (vectors.documentOf(node) === document) vectors.remove(node);
+      if (vectors !== undefined) {
+        for (const node of this.documents.valuesOf(document, number)) {
+          if (vectors.documentOf(node) === document) vectors.remove(node);
+        }
+      }
     }
   }
 

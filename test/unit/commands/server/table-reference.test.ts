@@ -20,7 +20,11 @@ describe('the command table', () => {
     const recorded = new Set(['json', 'sketches', 'timeseries'].flatMap((name) => readScenes(`redis-8.8-${name}`).flat()).map(({ c }) => c[0]!.toLowerCase()));
     // Search and time series also have commands that nodes send each other. GROUP and ACTIVITY are Tessera's own, and
     // SENTINEL is that of redis-sentinel.
-    expect(listed.filter(({ name, row }) => row.text.group !== 'search' && !/^(_ts\.peer|activity|group|sentinel)\b/.test(name)).map(({ name }) => name).filter((name) => !recorded.has(name) && !known.has(name) && !others.has(name))).toEqual([]);
+    const unknown = listed
+      .filter(({ name, row }) => row.text.group !== 'search' && !/^(_ts\.peer|activity|group|sentinel)\b/.test(name))
+      .map(({ name }) => name)
+      .filter((name) => !recorded.has(name) && !known.has(name) && !others.has(name));
+    expect(unknown).toEqual([]);
   });
 
   it('names commands only once, and each with a summary', () => {

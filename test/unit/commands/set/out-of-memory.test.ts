@@ -61,7 +61,8 @@ test.each(halfOf([
 
 test.each([
   'SUNION numbers words', 'SDIFF table words', 'SINTER numbers words', 'SUNIONCARD 2 table words',
-  'SUNIONCARD 5 table words numbers a b', 'SUNIONCARD 5 words numbers table a b LIMIT 9', 'SDIFFCARD 7 table words words words numbers numbers numbers',
+  'SUNIONCARD 5 table words numbers a b', 'SUNIONCARD 5 words numbers table a b LIMIT 9',
+  'SDIFFCARD 7 table words words words numbers numbers numbers',
 ])('%s leaves nothing behind', (command) => {
   let reply = oom;
   const bench = new CommandBench({ shards: 3 });

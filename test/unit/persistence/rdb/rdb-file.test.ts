@@ -136,7 +136,8 @@ describe('an RDB file', () => {
     const id = `\x81${Buffer.from(rejson, 'hex').toString('latin1')}`;
     files.put(path, file(`\xf7${id}\x02\x01\x05\x03abc\x01\x07\x04${'\0'.repeat(8)}\x00\x00\x01a\x011`));
     const strict = new RdbFile(new FileWindow(files, path), 'dump');
-    expect(() => strict.next()).toThrow(/data of the module QeJSON-RL, which this version cannot read.*skip-unreadable/);
+    expect(() => strict.next())
+      .toThrow(/data of the module QeJSON-RL, which this version cannot read.*skip-unreadable/);
     const rdb = new RdbFile(new FileWindow(files, path), 'dump', new LeftOut(true));
     expect(Buffer.from(rdb.next()!.key).toString()).toBe('a');
     expect([...rdb.leftOut.modules]).toEqual(['QeJSON-RL']);
