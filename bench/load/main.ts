@@ -16,6 +16,7 @@
  * given). --rate sets the exchanges a second, and --warm the seconds of load before an event that follows no restart.
  * For `applications`, `mix` and `production`, --turns is the number of each server's turns of 50 ms. The last two take
  * --warm and --shards too. For `counts`, --only names requests, and --rounds is the number of Tessera's starts.
+ * So does `listeners`, where --checkout names other built checkouts, with commas, which are measured beside this one.
  * For `commands`, --only is a regular expression for the calls, and --keys the number of elements of a large value.
  * So it is for `growth`, where --keys is the length of the shorter lists.
  * For `size`, --gb is about the size of the data set (1 unless given).

@@ -1,6 +1,6 @@
 /** The parts of the benchmark, each with its servers and sizes, and the options that change those. */
 import type { parseArgs } from 'node:util';
-import { peers, tessera, tesseraFor } from '../support/contestants.ts';
+import { peers, tessera, tesseraFor, tesseraIn } from '../support/contestants.ts';
 import type { Contestant } from '../support/contestants.ts';
 import type { Report } from '../support/report.ts';
 import type { Effort } from '../support/workloads.ts';
@@ -93,6 +93,13 @@ export function partsOf(values: Values): Readonly<Record<string, (report: Report
           }, report);
         }
         await measureMigration([ours, ...peers()], hurry, report);
+      },
+      listeners: async (report: Report) => {
+        const { measureListeners } = await import('./listeners.ts');
+        const shards = Number(values.shards ?? 16);
+        const others = values.checkout?.split(',').map((checkout) => tesseraIn(checkout, shards)) ?? [];
+        const own = { ...effort(1), turnCount: turns(40), warmUpSeconds: Number(values.warm ?? 6 / hurry) };
+        await measureListeners(withPeers(tessera(shards, 1), ...others), own, report);
       },
       mix: mix(false, 20),
       production: mix(true, 100),

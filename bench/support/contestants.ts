@@ -1,5 +1,6 @@
 /** The servers that are compared, on free ports of this host and with nothing kept on disk. */
 import { cpus, release, type } from 'node:os';
+import { basename, join } from 'node:path';
 import { thisHost, usualCounts, usualDoors } from '../../src/config/thread-counts.ts';
 import { newestOf } from '../../test/support/redis-binary.ts';
 import type { RespClient } from '../../test/support/resp-client.ts';
@@ -43,6 +44,14 @@ export function tessera(shards: number | undefined, doors?: number): Contestant 
       return startTessera(startOptions({ ...defaults, ...config }, port, shards, environment));
     },
   };
+}
+
+/** Returns the Tessera of another built checkout, with one door. */
+export function tesseraIn(checkout: string, shards: number): Contestant {
+  const counts = { shards: String(shards), 'io-threads': '1' };
+  const start: Contestant['start'] = (config, port, environment) =>
+    startProgram(join(checkout, 'src/launch.sh'), startOptions({ ...counts, ...config }, port, undefined, environment));
+  return { kind: 'tessera', name: `Tessera in ${basename(checkout)}`, start };
 }
 
 /** Returns the newest server of each kind that this host has. */

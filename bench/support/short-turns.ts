@@ -5,7 +5,6 @@
 import { execFileSync } from 'node:child_process';
 import { setTimeout as delay } from 'node:timers/promises';
 import { allowedCpus } from '../../src/benchmark/affinity.ts';
-import type { Answered } from '../../src/benchmark/generator.ts';
 import { mainThreadSeconds, wholeProcessSeconds } from '../../src/benchmark/processor-time.ts';
 import { byTurns } from '../../src/benchmark/statistics.ts';
 import type { Server } from '../../test/support/server.ts';
@@ -15,7 +14,7 @@ import type { Run } from './workloads.ts';
 export interface Subject {
   /** The server that has the clients, and then its replicas. */
   readonly servers: readonly Server[];
-  readonly clients: { run(seconds: number, perSecond?: number): Answered | Promise<Answered> };
+  readonly clients: { run(seconds: number, perSecond?: number): Counted | Promise<Counted> };
 }
 
 /** What half of a subject's turns come to. Its times are for one exchange, and `cpuUs` is that of all servers. */
@@ -26,6 +25,7 @@ export interface Half extends Run {
   readonly loadBusy: number;
 }
 
+type Counted = Pick<Run, 'count'>;
 /** The exchanges of a turn, and seconds. */
 type Turn = Readonly<Record<'count' | 'elapsed' | 'generator' | 'all' | 'primary' | 'main', number>>;
 
