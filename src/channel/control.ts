@@ -323,6 +323,12 @@ export class Control {
     this.keyAccessesOf = layout.each(shardCount, (ofShard) => new KeyAccesses(ofShard));
   }
 
+  /** Lets shards serve a door's client, whose command in run `run` may block it. */
+  expectWait(client: number, door: number, run: number): void {
+    this.doorOfClient[client] = door;
+    Atomics.store(this.claims, client, claimOf(run));
+  }
+
   /** Ends a client's wait for keys. Returns false if that has been done, or the client waits for something else. */
   claim(client: number, claim: number): boolean {
     return Atomics.compareExchange(this.claims, client, claim, 0) === claim;

@@ -6,11 +6,12 @@ import type { DoorCommand, ShardCommand } from '../commands/table/command.ts';
 import { rows } from '../commands/table/table.ts';
 
 type Facts<Row, Name extends keyof Row> = { readonly [Field in Name & string]: Row[Field] };
-type RowFacts = Facts<ShardCommand, 'route' | 'readsOtherKeys' | 'crossesSlots' | 'linkedKeys' | 'inTransaction'> &
+type ShardFact = 'route' | 'readsOtherKeys' | 'crossesSlots' | 'linkedKeys' | 'inTransaction' | 'mayWait';
+type RowFacts = Facts<ShardCommand, ShardFact> &
   Facts<DoorCommand, 'refusal' | 'isImmediate' | 'needsOnlySession' | 'changesNothing' | 'listening'>;
 
 export const factsOf: readonly RowFacts[] = rows.map((row) => {
-  const { route, readsOtherKeys, crossesSlots, linkedKeys, inTransaction } = row as ShardCommand;
+  const { route, readsOtherKeys, crossesSlots, linkedKeys, inTransaction, mayWait } = row as ShardCommand;
   const { refusal, isImmediate, needsOnlySession, changesNothing, listening } = row as DoorCommand;
   return {
     route,
@@ -18,6 +19,7 @@ export const factsOf: readonly RowFacts[] = rows.map((row) => {
     crossesSlots,
     linkedKeys,
     inTransaction,
+    mayWait,
     refusal,
     isImmediate,
     needsOnlySession,

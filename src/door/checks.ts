@@ -7,7 +7,6 @@
  * bits are dropped as soon as it does anything but execute commands on keys.
  */
 import { assert, assertsAll } from '../base/assert.ts';
-import { fullNames } from '../commands/table/table.ts';
 import type { Request } from '../protocol/request.ts';
 import { factsOf } from './asked-facts.ts';
 import type { Session } from './clients/session.ts';
@@ -41,7 +40,6 @@ export interface ChecksParts extends Pick<CommonParts, 'clock' | 'control' | 'li
 }
 
 const noRead = -2;
-const multiId = fullNames.indexOf('multi');
 
 export class Checks {
   word: number = Check.all;
@@ -114,13 +112,8 @@ export class Checks {
 }
 
 /** Whether a command changes nothing but keys and its own client. */
-export function leavesDoorAlone(
-  { listens, transaction, watchedBytes }: Session,
-  { id }: Request,
-  outcome: Outcome,
-): boolean {
-  // What ends watches leaves work for the end of the turn.
-  if (listens || (watchedBytes > 0 && outcome !== Outcome.queue && id !== multiId)) return false;
+export function leavesDoorAlone({ listens, transaction }: Session, { id }: Request, outcome: Outcome): boolean {
+  if (listens) return false;
   if (outcome === Outcome.door) return (factsOf[id]!.needsOnlySession ?? factsOf[id]!.changesNothing) === true;
   return outcome === Outcome.queue || (outcome === Outcome.transaction && !transaction!.needsDoor);
 }

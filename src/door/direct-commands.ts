@@ -7,11 +7,9 @@
  */
 import { BlockedReply } from '../channel/blocked-reply.ts';
 import { Reason } from '../channel/reasons.ts';
-import { contextFlags, RequestFlag, RunEnd, Trait } from '../channel/records.ts';
-import type { Request } from '../protocol/request.ts';
+import { RunEnd, Trait } from '../channel/records.ts';
 import type { DirectCommand } from '../shard/direct-command.ts';
 import type { DirectExecution, HoldObserver } from '../shard/direct-execution.ts';
-import type { Output } from '../socket/output.ts';
 import type { Session } from './clients/session.ts';
 import { DirectReply } from './direct-reply.ts';
 import { anyShard, noShard } from './shards/batch.ts';
@@ -22,14 +20,14 @@ import { queueSuspended } from './suspended-script.ts';
 const noShards: readonly number[] = [];
 
 export class DirectCommands implements HoldObserver {
+  /** What the shard has said if the last step has blocked its client (clients/key-waits.ts). */
+  blocked: BlockedReply | undefined;
   readonly #links: ShardLinks;
   readonly #execution: DirectExecution;
   readonly #command: DirectCommand;
   readonly #reply: DirectReply;
   readonly #blocked = new BlockedReply();
-  /** The client in hand, and its command unless that belongs to a run. */
   #session: Session | undefined;
-  #request: Request | undefined;
 
   constructor(links: ShardLinks, execution: DirectExecution) {
     this.#links = links;
@@ -39,52 +37,37 @@ export class DirectCommands implements HoldObserver {
     execution.connect(this, links.gate);
   }
 
-  /** Returns why the shards do not let the command be executed. `Reason.longScript` has queued it. */
-  execute(session: Session, request: Request, shards: readonly number[], sender: Sender): Reason {
+  /**
+   * Executes some steps of the run, and returns why the next one cannot be direct. With `Reason.longScript` the last
+   * one has begun, and is queued.
+   */
+  execute(session: Session, { connection, context, number }: Sender): Reason {
     const { replies } = session;
     const { output } = session.connection;
-    const { connection, context, number } = sender;
+    const execution = this.#execution;
+    const { run } = execution;
     const command = this.#command;
-    this.#begin(session, sender, request);
-    command.needsRank = context !== session.plainContext && session.listens;
-    if ((contextFlags(context) & RequestFlag.mayWait) !== 0) this.#links.expectWait(connection, number);
-    const reason = this.#execution.tryExecute(request, shards);
-    this.#session = this.#request = undefined;
-    if (reason !== Reason.none) {
-      this.#reply.drop(output);
-      replies.retryCount = command.retryCount;
-      return reason;
-    }
-    if (command.isSuspended) {
-      this.#reply.drop(output);
-      queueSuspended(this.#links, session, request, shards);
-      return Reason.longScript;
-    }
-    this.#links.noteDirect(this.#execution);
-    if ((command.end & RunEnd.blocked) === 0) this.#reply.deliver(replies, output, 1);
-    else this.#keepBlocked(output);
-    if (command.needsRank) this.#links.replies.addDirectListener(replies.batch!, command);
-    return Reason.none;
-  }
-
-  /** Executes some commands of the run, whose client does not listen. Returns why the next one cannot be direct. */
-  executeRun(session: Session, sender: Sender): Reason {
-    const { replies } = session;
-    const { output } = session.connection;
-    const { run } = this.#execution;
     const first = run.next;
-    this.#begin(session, sender, undefined);
-    this.#command.needsRank = false;
-    const reason = this.#execution.tryExecuteRun();
+    this.#session = session;
+    this.blocked = undefined;
+    command.connection = connection;
+    command.context = context;
+    command.number = number;
+    command.needsRank = context !== session.plainContext && session.listens;
+    command.retryCount = replies.retryCount;
+    command.unsaved = replies.batch?.unsaved ?? noShards;
+    this.#reply.begin(output);
+    const reason = execution.tryExecute();
     this.#session = undefined;
-    replies.retryCount = reason === Reason.none ? 0 : this.#command.retryCount;
-    if (run.next === first) {
-      this.#reply.drop(output);
-    } else {
-      this.#links.noteDirect(this.#execution);
-      this.#reply.deliver(replies, output, run.next - first);
-    }
-    return reason;
+    replies.retryCount = reason === Reason.none ? 0 : command.retryCount;
+    if (run.next > first) this.#links.noteDirect(execution);
+    const answeredCount = run.next - first - (execution.isUnfinished ? this.#takeBackReply() : 0);
+    if (answeredCount === 0) this.#reply.drop(output);
+    else this.#reply.deliver(replies, output, answeredCount);
+    if (!command.isSuspended) return reason;
+    const last = run.steps[run.next - 1]!;
+    queueSuspended(this.#links, session, last.request, run.shardsOf(last));
+    return Reason.longScript;
   }
 
   afterHold(shards: readonly number[]): void {
@@ -97,29 +80,12 @@ export class DirectCommands implements HoldObserver {
     if (command.isMarked) gate.openPlace = Math.min(gate.openPlace, command.place);
     const isGated = batch?.hasGatedDirect === true || !(gate.letsLeave(command, shards) || this.#seeOnlyCommitted());
     if (!isGated && !command.needsRank && batch === undefined) return;
-    if (batch === undefined || command.logged.length > 0) {
+    if (batch === undefined || command.logged.length > 0 || command.needsRank) {
       this.#reply.deliverBefore(command.replyAt, replies, session.connection.output);
     }
     this.#joinBatch(session, shards[0]!, isGated);
     command.unsaved = replies.batch!.unsaved;
-  }
-
-  /** Returns what the shard has said if it has blocked the client of the last command (clients/key-waits.ts). */
-  takeBlocked(): BlockedReply | undefined {
-    return (this.#command.end & RunEnd.blocked) === 0 ? undefined : this.#blocked;
-  }
-
-  #begin(session: Session, { connection, context, number }: Sender, request: Request | undefined): void {
-    const { replies } = session;
-    const command = this.#command;
-    this.#session = session;
-    this.#request = request;
-    command.connection = connection;
-    command.context = context;
-    command.number = number;
-    command.retryCount = replies.retryCount;
-    command.unsaved = replies.batch?.unsaved ?? noShards;
-    this.#reply.begin(session.connection.output);
+    if (command.needsRank) this.#links.replies.addDirectListener(replies.batch!, command);
   }
 
   /** Whether the commands of the last hold are reads that need not wait for the writes to other keys. */
@@ -127,16 +93,19 @@ export class DirectCommands implements HoldObserver {
     const command = this.#command;
     const { gate } = this.#links;
     const { run } = this.#execution;
-    if (this.#request !== undefined) return gate.seesOnlyCommitted(command, this.#request);
     for (let i = run.next - command.count; i < run.next; i++) {
-      if (!gate.seesOnlyCommitted(command, run.commands[i]!.request)) return false;
+      if (!gate.seesOnlyCommitted(command, run.steps[i]!.request)) return false;
     }
     return true;
   }
 
-  #keepBlocked(output: Output): void {
-    this.#blocked.append(this.#execution.reply.bytes, this.#reply.start, this.#reply.length);
-    this.#reply.drop(output);
+  /** Takes back what an unfinished step has written, and returns the number of such steps. */
+  #takeBackReply(): 1 {
+    const { reply } = this.#execution;
+    const { length } = this.#blocked.bytes;
+    if (this.#command.isSuspended) reply.pos = this.#command.replyAt;
+    else (this.blocked = this.#blocked).append(reply.bytes, (reply.pos -= length), length);
+    return 1;
   }
 
   #joinBatch({ replies, index, who }: Session, firstShard: number, isGated: boolean): void {

@@ -31,7 +31,7 @@ import type { MemoryGate } from './memory-gate.ts';
 import type { Monitors } from './monitors.ts';
 import { Pipelines } from './pipelines.ts';
 import type { Prefetch } from './prefetch.ts';
-import { copyKeys, flagsOfCall, noteWatches } from './requests.ts';
+import { copyKeys, flagsOfCall } from './requests.ts';
 import type { RollCall } from './roll-call.ts';
 import type { Router } from './route.ts';
 import type { Send } from './send.ts';
@@ -244,7 +244,7 @@ export class Dispatcher {
 
   /** Sends a command to the shards of its keys, with what these have to know besides. The client's own request is kept if it has to wait. */
   #sendByKeys(session: Session, request: Request, outcome: Outcome): void {
-    const { shards, keys } = this.#judge.verdict.homes;
+    const { shards } = this.#judge.verdict.homes;
     const router = this.#router;
     if (outcome === Outcome.shards && needsOnlyShards[request.id] === 1) {
       const wait = router.route(session, request, request, shards, 0);
@@ -275,20 +275,13 @@ export class Dispatcher {
     if (wait !== Wait.nothing) return this.#hold(session, request, wait);
     const isDirect = router.reason === Reason.none;
     if (awaitsFreeing !== undefined && !isDirect && !session.who.isInternal) this.#answerWhenFreed(session, request);
-    if (leavesWatches === true) {
-      noteWatches(session, shards, keys, request);
-      // INFO counts the client from the end of the turn on.
-      this.#parts.agenda.plan();
-    }
+    if (leavesWatches === true) session.noteWatch(request, shards);
     this.#endOneCommand(session);
     if (!waits) return;
-    this.#checks.dropClient(session);
     const { keyWaits } = this.#parts;
-    if (!isDirect) return keyWaits.begin(session, request, shards, this.#send.lastRun, isSilent);
-    const blocked = router.direct!.takeBlocked();
-    if (blocked === undefined) return;
-    keyWaits.note(session, request, shards, this.#send.lastRun, isSilent);
-    keyWaits.onBlocked(session, blocked);
+    if (isDirect) return keyWaits.afterDirect(session, request, shards, isSilent);
+    this.#checks.dropClient(session);
+    keyWaits.begin(session, request, shards, this.#send.lastRun, isSilent);
   }
 
   /** Keeps back the reply to a command that has just been sent, if shards will free in steps what it removes. */

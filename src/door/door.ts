@@ -155,10 +155,10 @@ export class Door {
     const judge = this.judge = new Judge({
       shardCount, locks, pause, scripts, settings: control.settings, refusals: this.refusals, services, alone, rollCall,
     });
-    const keyWaits = this.keyWaits = new KeyWaits({ ...common, judge, router, patience: local.patience });
+    const checks = new Checks({ clock, control, links, services, judge, monitors, throttle, wire: given.wire });
+    const keyWaits = this.keyWaits = new KeyWaits({ ...common, checks, judge, router, patience: local.patience });
     const timer = this.timer = new RequestTimer(common, given.wire);
     const deliveries = this.deliveries = new Deliveries({ ...common, keyWaits, timer });
-    const checks = new Checks({ clock, control, links, services, judge, monitors, throttle, wire: given.wire });
     const dispatcher = this.#dispatcher = new Dispatcher({
       ...common, judge, local, keyWaits, throttle, alone, monitors, deliveries, defects, rollCall, prefetch: new Prefetch(common, limits),
       memoryGate: new MemoryGate(common), checks, router,

@@ -42,12 +42,6 @@ export function copyKeys(keys: KeyList, request: Request): Uint8Array[] {
   });
 }
 
-/** Notes that the client watches the keys that were found, which live on `shards`. */
-export function noteWatches(session: Session, shards: readonly number[], keys: KeyList, request: Request): void {
-  session.watchShards(shards);
-  for (let i = 0; i < keys.length; i++) session.watch(`${session.modes.db} ${request.text(keys.at(i))}`);
-}
-
 /** Returns the error about an unknown subcommand. `name` is what the client calls the container. */
 export function noSubcommand({ opaque }: ContainerCommand, name: string, word: string): string {
   return opaque ? errors.subcommandSyntax(word, name) : errors.unknownSubcommand(word, name);

@@ -47,6 +47,8 @@ const plans: Record<Planned, readonly Plan[]> = {
   [Reason.room]: [queue, retry, retry, avoid],
 };
 
+const mayWaitBit = RequestFlag.mayWait << 20;
+
 export class Router {
   /** Why the last command was not executed directly. */
   reason: Reason = Reason.none;
@@ -84,7 +86,7 @@ export class Router {
     const plan = plans[this.reason as keyof typeof plans][this.#kindOf(request, shards)]!;
     let wait: Wait = plan === queue ? Wait.nothing : this.#waitFirst(session, request, shards, plan);
     wait ||= this.#queue(session, request, sent, shards, flags);
-    if (!session.who.isInternal) this.#count(wait);
+    if (!session.who.isInternal) this.#count(this.reason, wait);
     return wait;
   }
 
@@ -93,11 +95,8 @@ export class Router {
     const context = this.#send.context | (flags << 20);
     this.reason =
       this.#reasonOf(session, request, context) || this.runsReason || this.#execute(session, request, shards, context);
-    if (this.reason === Reason.longScript) this.#count(Wait.nothing);
-    else if (this.reason !== Reason.none) return false;
-    else if (!session.who.isInternal) this.#links.countDirect(1);
-    session.replies.retryCount = 0;
-    session.commandCount++;
+    if (this.reason !== Reason.none && this.reason !== Reason.longScript) return false;
+    this.#countSteps(session, 1, this.reason);
     return true;
   }
 
@@ -106,16 +105,26 @@ export class Router {
     return this.#reasonOf(session, undefined, this.#send.context) === Reason.none;
   }
 
-  /** Executes some commands of such a client's run. With a reason, the next one has to be routed by itself. */
+  /** Executes some steps of such a client's run. With a reason, the next one has to be routed by itself. */
   executeRun(session: Session): Reason {
-    const links = this.#links;
-    const { run } = links.direct!;
+    const { run } = this.#links.direct!;
     const first = run.next;
-    if (links.batches.hasUnattended) links.runQueues();
-    const reason = this.direct!.executeRun(session, this.#send.senderOf(session, this.#send.context));
-    if (!session.who.isInternal) links.countDirect(run.next - first);
-    session.commandCount += run.next - first;
+    const reason = this.#executeSteps(session, this.#send.context);
+    this.#countSteps(session, run.next - first, reason);
     return reason;
+  }
+
+  #executeSteps(session: Session, context: number): Reason {
+    // The door must not wait for a lock that its own multi-shard batch holds.
+    if (this.#links.batches.hasUnattended) this.#links.runQueues();
+    return this.direct!.execute(session, this.#send.senderOf(session, context));
+  }
+
+  #countSteps(session: Session, count: number, reason: Reason): void {
+    const isSuspended = reason === Reason.longScript;
+    session.commandCount += count;
+    if (!session.who.isInternal) this.#links.countDirect(isSuspended ? count - 1 : count);
+    if (isSuspended) this.#count(reason, Wait.nothing);
   }
 
   /** Ends waits of the client that are over, and serves who is next: each shard for itself, or all held together. */
@@ -162,7 +171,7 @@ export class Router {
     return isListenersBatch === (!isOrdinary && session.listens) ? Reason.none : Reason.earlierCommands;
   }
 
-  /** Executes a command, unless the door's open batches or its shards give a reason. */
+  /** Executes a command as a run of one, unless the door's open batches or its shards give a reason. */
   #execute(session: Session, request: Request, shards: readonly number[], context: number): Reason {
     const links = this.#links;
     const { batches } = links;
@@ -170,9 +179,16 @@ export class Router {
       if (session.replies.batch === undefined) links.clearTheWay(shards);
       if (batches.hasOpenRuns(shards)) return Reason.earlierCommands;
     }
-    // The door must not wait for a lock that its own multi-shard batch holds.
-    if (batches.hasUnattended) links.runQueues();
-    return this.direct!.execute(session, request, shards, this.#send.senderOf(session, context));
+    const { run } = links.direct!;
+    if (run.count > 0) run.clear();
+    const step = run.free;
+    step.request = request;
+    step.needsHold = true;
+    step.mayWait = (context & mayWaitBit) !== 0;
+    run.add(step, -1, shards);
+    const reason = this.#executeSteps(session, context & ~mayWaitBit);
+    run.clear();
+    return reason;
   }
 
   #kindOf(request: Request, shards: readonly number[]): Kind {
@@ -231,8 +247,8 @@ export class Router {
     return isApart ? this.#send.apart(sent, shards, flags) : this.#send.toShard(sent, shards[0]!);
   }
 
-  #count(wait: Wait): void {
-    const reason = wait === Wait.room ? Reason.room : this.reason;
+  #count(cause: Reason, wait: Wait): void {
+    const reason = wait === Wait.room ? Reason.room : cause;
     this.#stats.f64[wait === Wait.nothing ? queuedCounterOf(reason) : waitedCounterOf(reason)]! += 1;
     if (wait === Wait.nothing) this.#links.noteQueued();
   }

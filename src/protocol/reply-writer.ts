@@ -56,6 +56,7 @@ const SCRATCH_BYTES = 16 * 1024;
 const FREED_BYTES = 4 * 1024 * 1024;
 
 const noBytes = new Uint8Array(0);
+const queuedWords = Int32Array.from(['+QUE', 'EUED'], (text) => Buffer.from(text).readInt32LE());
 const doubleText = new Uint8Array(DOUBLE_TEXT_BYTES_MAX);
 
 /** Gives room for the elements of deferred arrays. */
@@ -125,6 +126,14 @@ export class ReplyWriter {
 
   ok(): void {
     this.#fiveBytes(SIMPLE, type('O'), type('K'));
+  }
+
+  queued(): void {
+    if (this.end - this.pos < HEADER_BYTES) this.sink.makeRoom(this, HEADER_BYTES);
+    const view = (this.#view ??= viewOf(this.#bytes));
+    view.setInt32(this.pos, queuedWords[0]!, true);
+    view.setInt32(this.pos + 3, queuedWords[1]!, true);
+    this.pos = writeLineEnd(view, this.pos + 7);
   }
 
   pong(): void {

@@ -126,8 +126,8 @@ export class Accounting {
     return isQuick;
   }
 
-  endQuickPart(): void {
-    this.#quickParts[this.#quickPartCount++] = this.#call.id;
+  addQuickPart(id: number): void {
+    this.#quickParts[this.#quickPartCount++] = id;
   }
 
   endSlowPart(): void {

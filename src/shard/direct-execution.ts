@@ -1,33 +1,28 @@
-/**
- * Executes commands in a door, from the bytes in which they came: a run of short ones (direct-run.ts), or any one
- * command by itself. Each needs a hold on its shards (hold.ts).
- */
-import { assertsAll } from '../base/assert.ts';
+/** Executes a run (direct-run.ts) in a door. Each step needs a hold on its shards (hold.ts). */
 import { directReplyBytesMax } from '../base/capacities.ts';
 import { keySlot } from '../base/crc16.ts';
 import { empty } from '../base/empty.ts';
 import type { Control } from '../channel/control.ts';
 import { Reason } from '../channel/reasons.ts';
-import { contextDb, contextFlags } from '../channel/records.ts';
+import { contextDb, contextFlags, RunEnd } from '../channel/records.ts';
 import type { Call } from '../commands/call/call.ts';
 import { CommandFlag } from '../commands/table/command.ts';
 import type { KeyList } from '../commands/table/keys.ts';
-import { execId, flagsOf } from '../commands/table/table.ts';
+import { flagsOf, multiId } from '../commands/table/table.ts';
 import { databaseOf } from '../eviction/memory-guard.ts';
 import type { ReplyWriter } from '../protocol/reply-writer.ts';
 import type { Request } from '../protocol/request.ts';
 import { needsDisk } from './cold-work.ts';
 import type { DirectCommand } from './direct-command.ts';
-import { DirectRun } from './direct-run.ts';
+import { DirectRun, type Step } from './direct-run.ts';
 import { Hold } from './hold.ts';
 import type { LockSet } from './lock-set.ts';
-import { fetchCarriedKeys, fetchOwnKeys } from './look-ahead.ts';
 import { PlainHold, type ReadGate } from './plain-hold.ts';
 import type { Admission } from './run-loop.ts';
 import type { SuspendedCall } from './script-handover.ts';
 import type { ShardParts } from './shard-parts.ts';
 import type { Shard } from './shard.ts';
-import { isScript, type WorkBound } from './work-bound.ts';
+import type { WorkBound } from './work-bound.ts';
 
 export interface HoldObserver {
   /** Called with no lock held, when `command` tells of a hold that began on these shards and has ended. */
@@ -73,6 +68,16 @@ export class DirectExecution implements Admission {
     this.#call = shard.call;
     this.locks = locks;
     this.reply = shard.call.reply;
+    shard.core.waiters.beginDirect = () => {
+      if (!this.run.inHand.mayWait) return undefined;
+      this.#control.expectWait(this.command.connection, door, this.command.number);
+      return this.command;
+    };
+  }
+
+  /** Whether quick commands share readings of the clock, and so are never in the slow log. */
+  get sharesTime(): boolean {
+    return this.#shard.core.accounting.isSlowLogCoarse;
   }
 
   connect(observer: HoldObserver, gate: ReadGate): void {
@@ -81,16 +86,18 @@ export class DirectExecution implements Admission {
   }
 
   /**
-   * Executes the run's next commands, and returns why the one behind them cannot be direct. It also stops, with no
-   * reason, when replies have piled up, and before a write for which memory has to be freed.
+   * Executes the run's next steps, and returns why the one behind them cannot be direct. It also stops, with no reason,
+   * when replies have piled up, before a write for which memory has to be freed, and behind a step that is unfinished.
    */
-  tryExecuteRun(): Reason {
+  tryExecute(): Reason {
     const { run, command } = this;
     const { loop, core } = this.#shard;
     const hold = this.#hold;
     const plain = this.#plain;
     const { spentUs } = core.accounting;
     const isFirst = run.next === 0;
+    command.end = 0;
+    command.isSuspended = false;
     if (isFirst && !this.bound.admitsQuick(run.count, run.byteCount)) return Reason.longWork;
     this.#reason = Reason.none;
     this.#first = run.next;
@@ -100,7 +107,7 @@ export class DirectExecution implements Admission {
     plain.isEntered = plain.hasWritten = false;
     plain.takesReads =
       contextFlags(command.context) === 0 && !hold.needsExclusiveLocks && !core.use.countsAny && !this.#hasColdTier;
-    plain.takesWrites = plain.takesReads && !hold.isRecorded(Math.max(0, run.commands[run.next]!.shard));
+    plain.takesWrites = plain.takesReads && !hold.isRecorded(Math.max(0, run.steps[run.next]!.shard));
     try {
       if (isFirst) this.#call.ahead.clear();
       core.accounting.beginRun();
@@ -116,60 +123,48 @@ export class DirectExecution implements Admission {
     }
   }
 
-  admit(): boolean {
-    const { shard } = this.run.inHand;
-    const hold = this.#hold;
-    if (this.run.next !== this.#first && (this.reply.pos > this.#replyEnd || this.#lacksMemory())) return false;
-    if (shard >= 0 && !hold.isTaken && !hold.needsExclusiveLocks && this.#plain.admit(shard)) return true;
-    return this.#admitToHold(shard);
+  /** Whether the last step has blocked its client, or is a script that has been suspended. */
+  get isUnfinished(): boolean {
+    return this.command.isSuspended || (this.command.end & RunEnd.blocked) !== 0;
   }
 
-  #admitToHold(shard: number): boolean {
+  admit(): boolean {
+    const step = this.run.inHand;
+    if (this.run.next !== this.#first && (this.reply.pos > this.#replyEnd || this.#lacksMemory())) return false;
+    const isAdmitted = (!this.#hold.isTaken && this.#admitPlainly(step)) || this.#admitToHold(step);
+    if (isAdmitted && step.queuedCount >= 0) this.#answerQueued(step.queuedCount);
+    return isAdmitted;
+  }
+
+  #admitPlainly({ shard, needsHold }: Step): boolean {
+    return shard >= 0 && !needsHold && !this.#hold.needsExclusiveLocks && this.#plain.admit(shard);
+  }
+
+  #admitToHold(step: Step): boolean {
     const hold = this.#hold;
     const plain = this.#plain;
-    const shards = this.run.shardsOf(this.run.inHand);
+    const shards = this.run.shardsOf(step);
     if (hold.covers(shards)) return (this.#reason = hold.goOn(shards)) === Reason.none;
     if (hold.isTaken) {
       this.#release();
-      if (shard >= 0 && !hold.needsExclusiveLocks && plain.admit(shard)) return true;
+      if (this.isUnfinished) return false;
+      if (this.#admitPlainly(step)) return true;
     }
     plain.release();
     plain.isEntered = false;
     return (this.#reason = hold.take(shards)) === Reason.none;
   }
 
+  /** Answers the MULTI of the EXEC in hand, and the commands between. */
+  #answerQueued(count: number): void {
+    this.#shard.core.accounting.addQuickPart(multiId);
+    this.reply.ok();
+    for (let i = 0; i < count; i++) this.reply.queued();
+  }
+
   startOver(): void {
     if (this.#plain.isTaken) this.#plain.startOver();
     this.#hold.startOver();
-  }
-
-  /** Executes one command, or returns why not. */
-  tryExecute(request: Request, shards: readonly number[]): Reason {
-    const hold = this.#hold;
-    const call = this.#call;
-    const { executor, accounting } = this.#shard.core;
-    hold.begin(request);
-    try {
-      call.db = contextDb(this.command.context);
-      call.pointAt(request);
-      if (request.id === execId) fetchCarriedKeys(call);
-      else fetchOwnKeys(call, request);
-      for (;;) {
-        const reason = hold.take(shards);
-        if (reason !== Reason.none) return reason;
-        if (assertsAll) executor.assertKeyIsHeld();
-        if (executor.execute()) break;
-        hold.startOver();
-        this.#release();
-      }
-      accounting.endOne();
-      this.tookUs = accounting.commandUs;
-      this.#release();
-      if (isScript(request.id)) this.bound.addTime(this.command);
-      return Reason.none;
-    } catch (error) {
-      return this.#fail(error);
-    }
   }
 
   /** Gives the suspended script to a worker. `queue` has to put it first into the queues of `shards`. */

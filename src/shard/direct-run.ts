@@ -1,38 +1,47 @@
 /**
- * A run that a door executes directly: consecutive short commands of one read, whatever their shards. They have been
- * parsed and judged, and stay in the bytes in which they came.
+ * What a door executes directly: consecutive short steps of one client, whatever their shards. A step is a command, or
+ * a transaction as one EXEC. They have been parsed and judged, and commands stay in the bytes in which they came.
  */
 import { directRunCommandsMax, maxRingCommandBytes } from '../base/capacities.ts';
 import { empty } from '../base/empty.ts';
 import type { Call } from '../commands/call/call.ts';
 import { CommandFlag } from '../commands/table/command.ts';
-import { flagsOf } from '../commands/table/table.ts';
+import { execId, flagsOf } from '../commands/table/table.ts';
 import { knownArgumentsMax } from '../keyspace/keys-ahead.ts';
 import { Request } from '../protocol/request.ts';
-import { addKeysAhead } from './look-ahead.ts';
+import { addCarriedKeys, addKeysAhead } from './look-ahead.ts';
 import type { Commands } from './run-loop.ts';
 
-export class RunCommand {
-  readonly request = new Request();
-  /** The command's only shard; -1 if it has those of `several`. */
+export class Step {
+  /** The command as it was parsed from the client's bytes. For a transaction that is MULTI. */
+  readonly parsed = new Request();
+  /** What is executed. */
+  request = this.parsed;
+  /** The step's only shard; -1 if it has those of `several`. */
   shard = 0;
   readonly several: number[] = [];
+  /** Whether it may need more than a lock, whatever its shard is like (plain-hold.ts). */
+  needsHold = false;
+  /** Whether it may block its client, which ends the run. */
+  mayWait = false;
+  /** For a transaction whose MULTI has not been answered, the number of its commands; else -1. */
+  queuedCount = -1;
 
   constructor() {
-    this.request.keySlots = new Int32Array(knownArgumentsMax);
+    this.parsed.keySlots = new Int32Array(knownArgumentsMax);
   }
 }
 
 export class DirectRun implements Commands {
-  readonly commands = Array.from({ length: directRunCommandsMax }, () => new RunCommand());
-  /** The number of commands, and of those that have been executed. */
+  readonly steps = Array.from({ length: directRunCommandsMax }, () => new Step());
+  /** The number of steps, and of those that have been executed. */
   count = 0;
   next = 0;
   db = 0;
-  /** The bytes of all commands. */
+  /** The bytes of all steps that have been parsed for the run. */
   byteCount = 0;
-  /** The command that the call was last pointed at. */
-  inHand = this.commands[0]!;
+  /** The step that the call was last pointed at. */
+  inHand = this.steps[0]!;
   /** By shard: the list of it alone. */
   readonly alone: readonly (readonly number[])[];
 
@@ -48,55 +57,59 @@ export class DirectRun implements Commands {
     return this.count === directRunCommandsMax || this.byteCount > maxRingCommandBytes;
   }
 
-  /** Whether some command writes, and each has a single shard. */
+  /** Whether some step writes, and each is a plain command for a single shard. */
   get writesShardByShard(): boolean {
     let writes = false;
     for (let i = 0; i < this.count; i++) {
-      const { shard, request } = this.commands[i]!;
-      if (shard < 0) return false;
+      const { shard, request, needsHold } = this.steps[i]!;
+      if (shard < 0 || needsHold || request.id === execId) return false;
       writes ||= (flagsOf[request.id]! & CommandFlag.write) !== 0;
     }
     return writes;
   }
 
-  /** The place of a further command, which `add` makes a part of the run. */
-  get free(): RunCommand {
-    return this.commands[this.count]!;
+  /** The place of a further step, which `add` makes a part of the run. */
+  get free(): Step {
+    return this.steps[this.count]!;
   }
 
-  /** Adds the command in `free`, which is for one shard. */
-  add(command: RunCommand, shard: number): void {
-    command.shard = shard;
-    this.byteCount += command.request.next - command.request.at;
+  /** Adds the step in `free`, which is for one shard, or with -1 for `shards`. */
+  add(step: Step, shard: number, shards: readonly number[]): void {
+    step.shard = shard < 0 && shards.length === 1 ? shards[0]! : shard;
     this.count++;
+    if (step.shard >= 0) return;
+    empty(step.several);
+    for (let i = 0; i < shards.length; i++) step.several.push(shards[i]!);
   }
 
-  addForShards(command: RunCommand, shards: readonly number[]): void {
-    empty(command.several);
-    for (let i = 0; i < shards.length; i++) command.several.push(shards[i]!);
-    this.add(command, shards.length === 1 ? shards[0]! : -1);
-  }
-
-  /** Forgets the commands, and the bytes in which they lie. */
+  /** Forgets the steps, and the bytes in which they lie. */
   clear(): void {
-    for (let i = Math.min(this.count, directRunCommandsMax - 1); i >= 0; i--) this.commands[i]!.request.release();
+    for (let i = Math.min(this.count, directRunCommandsMax - 1); i >= 0; i--) {
+      const step = this.steps[i]!;
+      step.parsed.release();
+      if (step.request !== step.parsed) step.request = step.parsed;
+      step.needsHold = step.mayWait = false;
+      step.queuedCount = -1;
+    }
     this.count = this.next = this.byteCount = 0;
   }
 
-  shardsOf({ shard, several }: RunCommand): readonly number[] {
+  shardsOf({ shard, several }: Step): readonly number[] {
     return shard < 0 ? several : this.alone[shard]!;
   }
 
-  lookAhead({ ahead }: Call): void {
-    ahead.db = this.db;
+  lookAhead(call: Call): void {
+    const { ahead } = call;
     for (let i = this.next; i < this.count && !ahead.isFull; i++) {
-      const { request } = this.commands[i]!;
-      addKeysAhead(ahead, request, request.keySlots);
+      const { request } = this.steps[i]!;
+      ahead.db = this.db;
+      if (request.id === execId) addCarriedKeys(call, request);
+      else addKeysAhead(ahead, request, request.keySlots);
     }
   }
 
   load(call: Call): void {
-    call.pointAt((this.inHand = this.commands[this.next]!).request);
+    call.pointAt((this.inHand = this.steps[this.next]!).request);
   }
 
   pass(): void {

@@ -202,7 +202,7 @@ export class Executor {
     if (this.#isLimited) this.#parts.memory.afterInnerCommand(this.#call);
     this.#hasParts = true;
     if (hasChanged) changeMark.isSet = true;
-    if (isQuick) return accounting.endQuickPart();
+    if (isQuick) return accounting.addQuickPart(this.#call.id);
     accounting.endSlowPart();
     if ((extras & countsTraffic) !== 0) this.#parts.use.countTraffic(this.#stream.written(this.#reply) - before);
     if ((extras & countsTime) !== 0) this.#parts.use.countTime();

@@ -24,7 +24,6 @@ import { CommandFlag, sharesLock } from '../commands/table/command.ts';
 import { extentOf, flagsOf } from '../commands/table/table.ts';
 import { KeyEvent } from '../effects/key-events.ts';
 import { moveEagerly, movesAllTheTime } from '../keyspace/key-mover.ts';
-import type { Request } from '../protocol/request.ts';
 import { Work } from './commit.ts';
 import { DirectCommand } from './direct-command.ts';
 import type { DirectRun } from './direct-run.ts';
@@ -77,8 +76,8 @@ export class Hold {
   readonly #call: Call;
   readonly #locks: LockSet;
   readonly #run: DirectRun;
-  /** The command in hand, unless it belongs to the run. */
-  #request: Request | undefined;
+  /** Whether the hold is a script's, which has it alone. */
+  #isForScript = false;
   #use: Use = Use.none;
   /** The least that the client's commands need, and that the command in hand needs since it has started over. */
   #clientsUse: Use = Use.none;
@@ -126,9 +125,8 @@ export class Hold {
     return this.#leastUse !== Use.sharedRead;
   }
 
-  /** Begins a client's commands: the request, or else those of the run. */
-  begin(request?: Request): void {
-    this.#request = request;
+  /** Begins a client's commands. */
+  begin(): void {
     this.#leastUse = this.#clientsUse = this.#mayShareLocks() ? Use.sharedRead : Use.read;
     this.#locks.hasWaited = true;
   }
@@ -136,6 +134,7 @@ export class Hold {
   /** Whether the hold can go on with the command that the call points at. */
   covers(shards: readonly number[]): boolean {
     if (this.#useOfCall() > this.#use || shards.length > 1) return false;
+    if (isScript(this.#call.id) || (this.#use !== Use.sharedRead && this.#core.stream.isPostponed)) return false;
     for (let i = 0; i < this.#openCount; i++) if (this.#needed[i] === shards[0]) return true;
     return false;
   }
@@ -166,6 +165,7 @@ export class Hold {
     let use = this.#useOfCall();
     command.isSuspended = command.isRepeat = this.#hasMoved = false;
     command.count = 0;
+    this.#isForScript = isScript(this.#call.id);
     this.shards = this.#needed = shards;
     this.#own = shards[0]!;
     this.#logCount = shards.length;
@@ -203,6 +203,7 @@ export class Hold {
   release(): void {
     const { command } = this;
     command.tookUs = command.count * this.#core.accounting.commandUs;
+    if (this.#isForScript) this.bound.addTime(command);
     if (this.#use === Use.sharedRead) this.#endShared();
     else this.#endExclusive();
     this.#use = Use.none;
@@ -274,6 +275,7 @@ export class Hold {
     if (!this.#takePlace(use === Use.write)) return Reason.contention;
     this.#openCount = hasRivals || shards.length > 1 ? 0 : counts.countsAny ? 1 : this.#logCount;
     if (this.#openCount < this.#logCount) this.#locks.wasContended = true;
+    if (this.#isAlone(use)) this.#openCount = 0;
     this.#effectCount = shard.jointEffects.count;
     shard.beginDirect(command);
     this.#enterContext(readers.hasWaiters);
@@ -323,14 +325,19 @@ export class Hold {
   /** Tries for the node lock if the command is a script over all shards, and adds the shards of other writes. */
   #prepareExclusive(use: Use): void {
     const { shards, command } = this;
-    const isEscalated = shards.length > 1 && shards.length === this.#parts.length && isScript(this.#call.id);
+    const isEscalated = shards.length > 1 && shards.length === this.#parts.length && this.#isForScript;
     command.isRepeat = isEscalated && this.#locks.escalate(this.#door) && shards[0] === this.#shard.index;
     this.#skipsChecks = command.isRepeat && (this.#skipsChecks || this.#parts.every(needsNoChecks));
-    if (use !== Use.write) return;
-    if (this.#request === undefined && shards.length === 1 && this.#hasAudience(shards[0]!)) this.#needLaterWrites();
+    const isWide = use === Use.write ? this.#hasAudience(shards[0]!) : command.needsRank;
+    if (isWide && shards.length === 1 && !this.#isAlone(use)) this.#needLater(use);
     // A write must not survive a crash without the client's earlier ones.
-    for (let i = 0; i < command.unsaved.length; i++) this.#need(command.unsaved[i]!);
+    for (let i = 0; i < command.unsaved.length && use === Use.write; i++) this.#need(command.unsaved[i]!);
     this.#logCount = this.#needed.length;
+  }
+
+  /** A script may be handed over with its hold. A listener gets the messages of its write before its next reply. */
+  #isAlone(use: Use): boolean {
+    return this.#isForScript || (use === Use.write && this.command.needsRank);
   }
 
   /** Whether the write in hand goes to the AOF, replicas or listeners, so that its hold has something to commit. */
@@ -339,18 +346,20 @@ export class Hold {
     return isMessage || this.isRecorded(shard) || this.#core.readers.areSomeForAll;
   }
 
-  /** Adds the shards of the run's next commands, up to the last write that the hold can take. */
-  #needLaterWrites(): void {
-    const { next, count, commands } = this.#run;
+  /** Adds the shards of the run's next steps, up to the last of this use that the hold can take. */
+  #needLater(use: Use): void {
+    const { next, count, steps } = this.#run;
     if (count === next + 1) return;
     this.#width = this.#locks.wasContended ? (this.#width + 1) >> 1 : Math.min(this.#width + 1, writesPerHoldMax);
     this.#locks.wasContended = false;
     const end = Math.min(count, next + this.#width);
     let last = next;
-    for (let i = next + 1; i < end && commands[i]!.shard >= 0; i++) {
-      if (useOf[commands[i]!.request.id] === Use.write) last = i;
+    for (let i = next + 1; i < end && steps[i]!.shard >= 0; i++) {
+      const { id } = steps[i]!.request;
+      if (isScript(id) || useOf[id]! > use) break;
+      if (use !== Use.write || useOf[id] === use) last = i;
     }
-    for (let i = next + 1; i <= last; i++) this.#need(commands[i]!.shard);
+    for (let i = next + 1; i <= last; i++) this.#need(steps[i]!.shard);
   }
 
   /** Adds a shard to those to lock. Returns false if it is among them. */
@@ -387,7 +396,7 @@ export class Hold {
   #enterContext(hasWaiters: boolean): void {
     const { connection, context: clientContext, number } = this.command;
     const { context, use, executor, cold } = this.#core;
-    const isBig = this.#request !== undefined && this.#call.spanBytes > maxRingCommandBytes;
+    const isBig = this.#run.inHand.needsHold && this.#call.spanBytes > maxRingCommandBytes;
     const word = isBig ? clientContext | (RequestFlag.big << 20) : clientContext;
     const isAlike = context.holds(word) && contextFlags(word) === 0;
     if (isAlike && !hasWaiters && !use.countsAny && cold === undefined) executor.begin(false, true);
@@ -438,14 +447,14 @@ export class Hold {
     const saveWork = (flags & ShardFlag.isTapped) === 0 ? 0 : this.#shard.saveWork.of(call);
     if (!isScript(call.id)) return bound.admits(call, saveWork, flags);
     this.#shard.handover.begin();
-    const isShort = isShortScript(this.#control.scripts, extentOf[call.id]!, this.#request!);
+    const isShort = isShortScript(this.#control.scripts, extentOf[call.id]!, this.#run.inHand.request);
     return isShort && bound.admitsScript(call, saveWork);
   }
 
   /** Adds the locks that wait-order.ts asks for. If one is taken, the next attempt waits for it. */
   #lockWaitersShards(shards: readonly number[]): boolean {
     const { awaited } = this.command;
-    this.#shard.waitOrder.listRivals(this.#request ?? this.#run.inHand.request, shards, this.#call.db, awaited);
+    this.#shard.waitOrder.listRivals(this.#run.inHand.request, shards, this.#call.db, awaited);
     for (let i = 0; i < awaited.length; i++) {
       const { shard, arena } = awaited[i]!;
       if (this.#need(shard) && !this.#locks.tryLock(shard)) return false;
@@ -469,7 +478,7 @@ export class Hold {
     command.isMarked = isLogged && this.#logCount > 1 && writes;
     // A script needs one in case it is suspended.
     const hasPlace =
-      this.isRecorded(index) || rounds.isOn || !definitions.isEmpty || isScript(this.#call.id)
+      this.isRecorded(index) || rounds.isOn || !definitions.isEmpty || this.#isForScript
         ? sequence.takePlaceIfIdle(this.#needed, this.#door, command)
         : sequence.sharePlaceIfIdle(this.#needed, command, true);
     this.#listLogged(isLogged);

@@ -50,23 +50,15 @@ export function addKeysAhead(ahead: KeysAhead, command: Call | Request, slots?: 
   }
 }
 
-/** Fetches the keys of a command that is executed by itself, if it has several. It needs no lock. */
-export function fetchOwnKeys(call: Call, request: Request): void {
-  if (keyStepOf[call.id] === 0 || call.argc <= 2) return;
+/** Adds an EXEC, and behind it the keys of the commands that it carries. The call is left pointing at it. */
+export function addCarriedKeys(call: Call, exec: Request): void {
   const { ahead } = call;
-  ahead.clear();
-  ahead.db = call.db;
-  addKeysAhead(ahead, request, request.keySlots);
-  ahead.fetch();
-  call.useKeysAhead();
-}
-
-/** Fetches the keys of the commands that EXEC carries. */
-export function fetchCarriedKeys(exec: Call): void {
-  exec.ahead.clear();
-  exec.sumOverParts(addPart);
-  exec.ahead.fetch();
-  exec.hasPartsAhead = true;
+  const first = ahead.addNone();
+  const { length } = ahead;
+  call.pointAt(exec);
+  call.sumOverParts(addPart);
+  call.hasPartsAhead = true;
+  first.count += ahead.length - length;
 }
 
 function addPart(call: Call): number {

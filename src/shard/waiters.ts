@@ -29,9 +29,9 @@ import type { Message, ReplyStream } from './reply-stream.ts';
 
 /** How the command in hand stands to waiting. */
 const State = {
-  /** It never waits, or answers with nothing. */
+  /** Nobody else can claim its client: it is direct, or never waits. */
   never: 0,
-  /** It comes from its client, who may have to wait. */
+  /** It has been queued, and its client may have to wait. */
   new: 1,
   /** Its client waits. */
   again: 2,
@@ -39,7 +39,7 @@ const State = {
   claimed: 3,
   /** Nobody waits for the answer. */
   over: 4,
-  /** The client waits, or goes on waiting. */
+  /** The client goes on waiting. */
   waits: 5,
 } as const;
 
@@ -58,6 +58,8 @@ export class Waiters implements KeyWaits {
   runInHand = 0;
   /** All keyspaces in which a client waits for several shards, if this thread has their locks; else none. */
   lockedKeyspaces: readonly Keyspace[] = [];
+  /** In a door: lets shards serve the client of a direct command that is about to wait, unless it must not. */
+  beginDirect: (() => { readonly number: number; readonly context: number } | undefined) | undefined;
   readonly #call: Call;
   readonly #news: NewsWriter;
   readonly #control: Control;
@@ -85,6 +87,10 @@ export class Waiters implements KeyWaits {
   /** The next command may have its client wait. */
   expect(run: number, context: number): void {
     this.#state = State.new;
+    this.#noteRun(run, context);
+  }
+
+  #noteRun(run: number, context: number): void {
     this.#run = run;
     this.#context = context;
     this.#claim = claimOf(run);
@@ -100,8 +106,11 @@ export class Waiters implements KeyWaits {
 
   begin(timeoutMs: number, waits: readonly KeyWait[], cursor?: number): boolean {
     const call = this.#call;
-    if (this.#state === State.never) return false;
-    if (this.#state === State.again) {
+    if (this.#state === State.never) {
+      const direct = this.beginDirect?.();
+      if (direct === undefined) return false;
+      this.#noteRun(direct.number, direct.context);
+    } else if (this.#state === State.again) {
       this.#state = State.waits;
       return true;
     }
@@ -112,7 +121,6 @@ export class Waiters implements KeyWaits {
       for (const keyspace of call.heldKeyspaces()) keyspace.waits.release(call.connection);
       throw error;
     }
-    this.#state = State.waits;
     call.host.watchesChanged();
     // The door counts the command when its wait ends.
     call.host.noteUncalled();

@@ -23,7 +23,7 @@ const broken = /\/src\/(door|protocol|socket)\/[^]*\.ts$|\/src\/(channel\/ring|s
 const unbroken = /\/src\/door\/client-defects\.ts$/;
 /** What these functions do concerns all clients. */
 const shared = new Set([
-  'enqueue', 'publish', 'publishSoon', 'tryExecute', 'tryExecuteRun', 'deliverAll', 'takeAll', 'work', 'plan', 'planTurn', 'soon',
+  'enqueue', 'publish', 'publishSoon', 'tryExecute', 'deliverAll', 'takeAll', 'work', 'plan', 'planTurn', 'soon',
   'beginRead', 'endRead',
 ]);
 /** These change numbers alone, and call nothing else before that is done. */

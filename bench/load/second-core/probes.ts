@@ -59,12 +59,9 @@ export function probeSequence(sequence: Sequence): void {
 
 /** Lets the bench record the queued path, which a single door seldom takes by itself. */
 export function probeDirectExecution(execution: DirectExecution): void {
-  const { tryExecute, tryExecuteRun } = execution;
-  execution.tryExecuteRun = function () {
-    return refusesDirect ? Reason.contention : tryExecuteRun.call(this);
-  };
-  execution.tryExecute = function (...args) {
-    return refusesDirect ? Reason.contention : tryExecute.apply(this, args);
+  const { tryExecute } = execution;
+  execution.tryExecute = function () {
+    return refusesDirect ? Reason.contention : tryExecute.call(this);
   };
 }
 

@@ -198,16 +198,23 @@ export class Call extends CallArguments {
   /** Executes the commands that EXEC carries. */
   executeParts(): void {
     assert(this.planWord(0) === 0, 'EXEC is the first command of its run: nothing was added to the words of its plan');
-    this.#eachPart(undefined);
+    const { ahead } = this;
+    const { next } = ahead;
+    const aheadEnd = this.hasPartsAhead ? next + ahead.keys[ahead.next++]!.count : 0;
+    try {
+      this.#eachPart(undefined, aheadEnd);
+    } finally {
+      ahead.next = next;
+    }
   }
 
   /** Returns the sum of what `measure` returns while the call points at each command that EXEC carries. */
   sumOverParts(measure: (call: Call) => number): number {
-    return this.#eachPart(measure);
+    return this.#eachPart(measure, 0);
   }
 
   /** Without `measure` they are executed, and the replies that the plan has among them are written. */
-  #eachPart(measure: ((call: Call) => number) | undefined): number {
+  #eachPart(measure: ((call: Call) => number) | undefined, aheadEnd: number): number {
     const { id, argc, slot, db } = this;
     const index = this.argumentIndex;
     const first = this.firstArgument;
@@ -221,7 +228,7 @@ export class Call extends CallArguments {
       }
       this.db = index[part + partWord.db]!;
       this.#point(index[part]!, index[part + partWord.argc]!, index[part + partWord.slot]!, args);
-      if (!measure && this.hasPartsAhead && !this.ahead.isUsedUp) this.useKeysAhead().pass();
+      if (this.ahead.next < aheadEnd) this.useKeysAhead().pass();
       if (measure) sum += measure(this);
       else this.host.executePart();
     }

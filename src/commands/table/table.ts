@@ -65,6 +65,7 @@ export const extentOf = Uint8Array.from(rows, (row) => ('extent' in row ? row.ex
 
 /** EXEC, which carries the commands of a transaction to the shards. */
 export const execId = rows.findIndex((row) => 'carriesCommands' in row);
+export const multiId = rows.findIndex(({ name }) => name === 'multi');
 
 const idByRow = new Map(rows.map((row, id) => [row, id]));
 const names = new NameTable(rows.map(({ name }) => name), topLevelCount);

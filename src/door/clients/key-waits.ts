@@ -15,6 +15,7 @@ import { latin1 } from '../../protocol/ascii.ts';
 import { BufferSink } from '../../protocol/buffer-sink.ts';
 import { ReplyWriter } from '../../protocol/reply-writer.ts';
 import { Request } from '../../protocol/request.ts';
+import type { Checks } from '../checks.ts';
 import type { CommonParts } from '../common-parts.ts';
 import type { Judge } from '../judge/judge.ts';
 import type { Router } from '../route.ts';
@@ -33,6 +34,7 @@ interface Errand {
 }
 
 export interface KeyWaitParts extends CommonParts {
+  readonly checks: Checks;
   readonly judge: Judge;
   readonly router: Router;
   readonly patience: Patience;
@@ -55,13 +57,22 @@ export class KeyWaits {
 
   /** Notes that the command is on its way to `shards`, in run `run`. */
   begin(session: Session, request: Request, shards: readonly number[], run: number, isSilent: boolean): void {
-    this.note(session, request, shards, run, isSilent);
-    this.#parts.links.expectWait(session.index, run);
+    this.#note(session, request, shards, run, isSilent);
+    this.#parts.control.expectWait(session.index, this.#parts.links.door, run);
     this.#parts.waiting.begin(session, Wait.answer);
   }
 
-  /** Keeps what the door has to know of a wait. For a direct command that has blocked its client, `onBlocked` follows at once. */
-  note(session: Session, request: Request, shards: readonly number[], run: number, isSilent: boolean): void {
+  /** Begins the client's wait if this command, the last that was executed directly, has blocked it. */
+  afterDirect(session: Session, request: Request, shards: readonly number[], isSilent: boolean): void {
+    const { router, send, checks } = this.#parts;
+    const { blocked } = router.direct!;
+    if (blocked === undefined) return;
+    checks.dropClient(session);
+    this.#note(session, request, shards, send.lastRun, isSilent);
+    this.onBlocked(session, blocked);
+  }
+
+  #note(session: Session, request: Request, shards: readonly number[], run: number, isSilent: boolean): void {
     const { wait } = session;
     const copy = wait.lastBlocking?.equals(request) === true ? wait.lastBlocking : request.copy();
     if (copy.next <= waitKeptBytes) wait.lastBlocking = copy;

@@ -50,8 +50,7 @@ export interface SessionParts {
   readonly authenticated: boolean;
   readonly nowMs: number;
   readonly control: Pick<Control, 'brokenWatches' | 'userOfClient'>;
-  /** The door's sessions that watch keys. */
-  readonly watchers: Set<Session>;
+  readonly noteWatching: (session: Session, isWatching: boolean) => void;
 }
 
 export class Session implements Client, ConnectionOwner {
@@ -113,12 +112,12 @@ export class Session implements Client, ConnectionOwner {
   #watchedShards: Set<number> | undefined;
   #watchedKeys: Set<string> | undefined;
   readonly #control: SessionParts['control'];
-  readonly #watchers: Set<Session>;
+  readonly #noteWatching: SessionParts['noteWatching'];
   readonly #events: ConnectionEvents;
   #takenBytes: Float = 0;
   #subscriptions: Subscriptions | undefined;
 
-  constructor({ id, index, connection, limits, account, authenticated, nowMs, control, watchers, events }: SessionParts) {
+  constructor({ id, index, connection, limits, account, authenticated, nowMs, control, noteWatching, events }: SessionParts) {
     this.id = id;
     this.index = index;
     this.connection = connection;
@@ -130,7 +129,7 @@ export class Session implements Client, ConnectionOwner {
     this.#control = control;
     this.heedRules();
     this.lastInteractionMs = nowMs;
-    this.#watchers = watchers;
+    this.#noteWatching = noteWatching;
     this.#events = events;
   }
 
@@ -225,8 +224,7 @@ export class Session implements Client, ConnectionOwner {
   }
 
   beginTransaction(): void {
-    this.transaction = Transaction.begin();
-    this.transaction.rulesVersion = this.who.account.version;
+    this.transaction = Transaction.begin(this.who.account.version);
   }
 
   get subscriptions(): Subscriptions | undefined {
@@ -258,16 +256,22 @@ export class Session implements Client, ConnectionOwner {
     return this.#watchedKeys === undefined || this.isWatchBroken ? noKeys : this.#watchedKeys;
   }
 
+  /** Takes a WATCH, whose keys live on these shards. */
+  noteWatch(request: Request, shards: readonly number[]): void {
+    this.watchShards(shards);
+    for (let i = 1; i < request.argc; i++) this.watch(`${this.modes.db} ${request.text(i)}`);
+  }
+
   /** Notes that the client watches a key from now on, which is named with its database. */
   watch(key: string): void {
     this.#watchedKeys ??= new Set();
     if (!this.#watchedKeys.has(key)) this.watchedBytes += bytesOfName(key);
     this.#watchedKeys.add(key);
-    this.#watchers.add(this);
+    this.#noteWatching(this, true);
   }
 
   forgetWatches(): void {
-    if (this.#watchedKeys !== undefined) this.#watchers.delete(this);
+    if (this.#watchedKeys !== undefined) this.#noteWatching(this, false);
     this.#watchedKeys = undefined;
     this.watchedBytes = 0;
     this.#watchedShards = undefined;

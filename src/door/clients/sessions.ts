@@ -5,6 +5,7 @@
 import { ordinaryUser, type User } from '../../acl/user.ts';
 import { assert } from '../../base/assert.ts';
 import type { Control } from '../../channel/control.ts';
+import { Figure } from '../../channel/door-figures.ts';
 import type { ClientName } from '../../commands/call/doors.ts';
 import { isGroupId } from '../../commands/call/other-members.ts';
 import { internalRequestLimits } from '../../protocol/request-limits.ts';
@@ -98,7 +99,10 @@ export class Sessions {
   /** Opens the session of a client. Its position and id are new unless they are given. */
   open(parts: Pick<SessionParts, 'connection' | 'authenticated' | 'nowMs'> & Partial<Pick<SessionParts, 'index' | 'id' | 'limits'>>): Session {
     const { index = this.takeIndex(), id = takeClientId(this.nextId) } = parts;
-    const session = new Session({ ...this.#common, ...parts, index, id, account: this.defaultUser, control: this.#control, watchers: this.watchers });
+    const session = new Session({
+      ...this.#common, ...parts, index, id,
+      account: this.defaultUser, control: this.#control, noteWatching: this.#noteWatching,
+    });
     while (this.#sessions.length < index) this.#sessions.push(undefined);
     this.count++;
     session.door = this.door;
@@ -147,7 +151,7 @@ export class Sessions {
   remove(session: Session): void {
     assert(this.#sessions[session.index] === session, 'a session is forgotten once');
     if (!session.who.isInternal && session.standIn === undefined) this.count--;
-    this.watchers.delete(session);
+    this.#noteWatching(session, false);
     this.#sessions[session.index] = undefined;
     session.closing = true;
   }
@@ -158,6 +162,12 @@ export class Sessions {
     this.noteGone(session);
     this.departures.add(session);
   }
+
+  readonly #noteWatching = (session: Session, isWatching: boolean): void => {
+    if (isWatching) this.watchers.add(session);
+    else this.watchers.delete(session);
+    this.#control.figures.ofDoors[this.door]![Figure.watchingCount] = this.watchers.size;
+  };
 
   /** Returns a position, which is the caller's until `free`. */
   takeIndex(): number {

@@ -7,7 +7,7 @@
  */
 import type { ScriptStore } from '../../channel/script-store.ts';
 import { SlotHold } from '../../cluster/slot-table.ts';
-import { CommandFlag, type ContainerCommand, type DoorCommand, type ShardCommand } from '../../commands/table/command.ts';
+import { CommandFlag, type ContainerCommand, type DoorCommand } from '../../commands/table/command.ts';
 import {
   arityOf, execId, flagsOf, fullNames, hasExtraWord, lookup, lookupForClient, lookupSubcommand, Place, placeOf, rows,
   singleKeyOf,
@@ -26,7 +26,7 @@ import { decideSlot, SlotAnswer, SlotInput, slotErrorText } from '../slot-decisi
 import type { ExecRequest } from '../transactions/exec-request.ts';
 import { Home, type Transaction } from '../transactions/transaction.ts';
 import { KeyJudge, type KeyJudgeParts } from './key-judge.ts';
-import { goesToShard, joinsRunUnlessWaiting, mayJoinRun, spansNodes } from './main-commands.ts';
+import { goesToShard, spansNodes, StepKind, stepKindOf } from './main-commands.ts';
 import { Outcome, Verdict } from './outcome.ts';
 
 /** Holds 1 for each command that a client of RESP2 may send while it is subscribed to something. */
@@ -102,24 +102,25 @@ export class Judge {
   }
 
   /**
-   * Judges a command of an ordinary client for a run (pipelines.ts), and logs no refusal. Returns `shard` or `shards`,
-   * or else `none`: then `judge` has to be asked when the command's turn has come.
+   * Judges a command for a run (pipelines.ts), or if it `isQueued` for a transaction, and logs no refusal. Returns
+   * `shard` or `shards`, `door` for MULTI and `transaction` for its EXEC. With `none`, `judge` has to be asked when the
+   * command's turn has come.
    */
-  forRun(session: Session, request: Request, isPlain: boolean): Outcome {
+  forRun(session: Session, request: Request, isPlain: boolean, isQueued: boolean): Outcome {
     if (this.#ofName(session, request) !== Outcome.none) return Outcome.none;
-    const isUsual = mayJoinRun[request.id] === 1;
-    if (!isUsual && (joinsRunUnlessWaiting[request.id] === 0 || session.transaction !== undefined)) return Outcome.none;
+    const { id } = request;
+    const kind = stepKindOf[id]!;
+    if (kind !== StepKind.usual && (isQueued ? id !== execId : kind === StepKind.none)) return Outcome.none;
     if (this.#ofArity(session, request) !== Outcome.none) return Outcome.none;
-    if (!isUsual && this.#mayWait(session, request)) return Outcome.none;
     if (session.who.isRestricted && !this.#services.node.access.allows(session, request)) return Outcome.none;
+    if (kind === StepKind.none) return Outcome.transaction;
+    if (kind === StepKind.multi) return isPlain ? Outcome.door : Outcome.none;
+    const isMessage = kind === StepKind.message;
+    // What a subscriber publishes to itself comes before the reply to its next command.
+    if (isMessage && (!session.isOrdinary || !this.#rollCall.letsPass(session, request))) return Outcome.none;
     if (!isPlain && (this.isOverdue || this.#ofDoor(session, request) !== Outcome.none)) return Outcome.none;
-    const outcome = isUsual ? this.#ofKeys(session, request, isPlain) : this.#ofPlace(session, request, isPlain);
+    const outcome = isMessage ? this.#ofPlace(session, request, isPlain) : this.#ofKeys(session, request, isPlain);
     return outcome <= Outcome.shards ? outcome : Outcome.none;
-  }
-
-  #mayWait(session: Session, request: Request): boolean {
-    if (goesToShard[request.id] === 1) return !this.#rollCall.letsPass(session, request);
-    return (rows[request.id] as ShardCommand).mayWait!(request);
   }
 
   #ofGuards(session: Session, request: Request): Outcome {

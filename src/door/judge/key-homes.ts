@@ -44,6 +44,10 @@ export class KeyHomes {
     if (at >= this.shards.length || this.shards[at] !== shard) this.#indexOf[shard] = this.shards.push(shard) - 1;
   }
 
+  addAll(shards: readonly number[]): void {
+    for (let i = 0; i < shards.length; i++) this.add(shards[i]!);
+  }
+
   /** Adds a shard as the one that executes the command. */
   putFirst(shard: number): void {
     const { shards } = this;

@@ -120,12 +120,13 @@ export class KeyJudge {
     if (!hasKeys && this.#refusesAsReplica(session, exec.flags)) {
       return this.#verdict.refuseForNow(execId, execRejected(readOnlyReplica));
     }
-    const isKnown = !lacksShards && exec.shards.length === 0 && session.watchedShards.size === 0 && this.#locks.held === 0 &&
+    const isKnown = !lacksShards && exec.shards.length === 0 && this.#locks.held === 0 &&
       !this.followsLinks(exec.flags) && (situations === undefined || !hasKeys || (!isCrossed && situations[slot] === 0));
     if (!isKnown) return this.ofKeys(session, exec.request, exec);
     exec.request.slot = slot;
     homes.takeOne(hasKeys ? shards[0]! : 0);
     for (let i = 1; i < shards.length; i++) homes.add(shards[i]!);
+    if (session.watchedShards.size > 0) for (const shard of session.watchedShards) homes.add(shard);
     return this.#ofMoment(session, exec.request, Outcome.shards);
   }
 

@@ -2,7 +2,7 @@
 import { assert } from '../../base/assert.ts';
 import { Extent } from '../../commands/call/extent-kinds.ts';
 import { CommandFlag, isForAnyDoor } from '../../commands/table/command.ts';
-import { execId, extentOf, flagsOf, fullNames, Place, placeOf, rows } from '../../commands/table/table.ts';
+import { extentOf, flagsOf, fullNames, multiId, Place, placeOf, rows } from '../../commands/table/table.ts';
 
 /** Holds 1 for each command of the door that a shard executes unless data is being loaded: PUBLISH and SPUBLISH. */
 export const goesToShard = Uint8Array.from(rows, (row) => ('isCarried' in row ? 1 : 0));
@@ -25,22 +25,20 @@ const doorsFacts = ['sessionArgument', 'mayWait', 'mayTakeLong', 'leavesWatches'
 /** Holds 1 for each command to which the door adds nothing, and of which it keeps nothing. */
 export const needsOnlyShards = Uint8Array.from(rows, (row) => Number(!doorsFacts.some((fact) => fact in row)));
 
-/** Holds 1 for those of them whose keys tell their shards, and that carry no other commands. */
-export const mayJoinRun = needsOnlyShards.map((isPlain, id) => (isSimpleOnKeys(id) ? isPlain : 0));
+/** What each command is to a run (door/pipelines.ts). The door adds nothing to a step, and keys tell its shards. */
+export const StepKind = { none: 0, usual: 1, message: 2, blocking: 3, script: 4, watch: 5, multi: 6 } as const;
 
-/** Holds 1 for each command that may join a run if the call in hand will not wait: for keys, or for a roll call. */
-export const joinsRunUnlessWaiting = Uint8Array.from(rows, (row, id) => {
-  const mayOnlyWait = doorsFacts.filter((fact) => fact in row).join() === 'mayWait';
-  return Number(goesToShard[id] === 1 || (mayOnlyWait && isSimpleOnKeys(id)));
+export const stepKindOf = Uint8Array.from(rows, (row, id) => {
+  if (id === multiId) return StepKind.multi;
+  if (goesToShard[id] === 1) return StepKind.message;
+  if (placeOf[id] !== Place.shard || row.keys.length === 0 || 'route' in row) return StepKind.none;
+  if (needsOnlyShards[id] === 1) return extentOf[id]! < Extent.script ? StepKind.usual : StepKind.script;
+  const facts = doorsFacts.filter((fact) => fact in row).join();
+  return facts === 'mayWait' ? StepKind.blocking : facts === 'leavesWatches' ? StepKind.watch : StepKind.none;
 });
-
-function isSimpleOnKeys(id: number): boolean {
-  const hasKeys = placeOf[id] === Place.shard && rows[id]!.keys.length > 0 && !('route' in rows[id]!);
-  return hasKeys && id !== execId && extentOf[id]! < Extent.script;
-}
 
 for (const [id, row] of rows.entries()) {
   const hasOwnRule = 'inTransaction' in row || 'refusal' in row || 'flagsOfCall' in row;
   const isQueued = !hasOwnRule && (flagsOf[id]! & CommandFlag.no_multi) === 0;
-  assert(mayJoinRun[id] === 0 || isQueued, 'a transaction takes up whatever may join a run');
+  assert(stepKindOf[id] !== StepKind.usual || isQueued, 'a transaction takes up any usual step');
 }

@@ -8,7 +8,7 @@ import { effectBytesMin, privateBatchesMax, sharedBytesMax, sharedCommandsMax } 
 import { callAt, type Clock } from '../../base/clock.ts';
 import { empty } from '../../base/empty.ts';
 import type { Sleeper } from '../../base/sleep.ts';
-import { claimOf, type Control, Setting } from '../../channel/control.ts';
+import { type Control, Setting } from '../../channel/control.ts';
 import { noOwner } from '../../channel/shard-owners.ts';
 import { type BigRequest, Trait } from '../../channel/records.ts';
 import { Counter, type ShardStats } from '../../channel/shard-stats.ts';
@@ -248,12 +248,6 @@ export class ShardLinks {
     batch.isPrivate = true;
     this.#private.push(batch);
     return batch;
-  }
-
-  /** Lets shards serve the client at a position, whose command in run `run` may block it. */
-  expectWait(position: number, run: number): void {
-    this.control.doorOfClient[position] = this.door;
-    Atomics.store(this.control.claims, position, claimOf(run));
   }
 
   /** Notes that commands were executed directly, which may leave upkeep for the end of the turn. */

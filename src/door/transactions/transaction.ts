@@ -2,7 +2,7 @@
  * The commands that a client has queued since MULTI, kept as the one EXEC that brings them to the shards (exec-request.ts).
  * Those that the door executes itself, or needs the client's state for, make steps of their own.
  */
-import { transactionKeptBytes } from '../../base/capacities.ts';
+import { directRunCommandsMax, transactionKeptBytes } from '../../base/capacities.ts';
 import { empty } from '../../base/empty.ts';
 import type { DoorCommand } from '../../commands/table/command.ts';
 import { Place, placeOf, rows } from '../../commands/table/table.ts';
@@ -39,7 +39,6 @@ export const isForDoor = Uint8Array.from(rows, (row, id) =>
 
 /** Ended transactions whose memory the next ones use. */
 const pool: Transaction[] = [];
-const pooledTransactions = 16;
 
 export class Transaction {
   /** Whether a command was refused, so that EXEC will be, too. */
@@ -65,13 +64,16 @@ export class Transaction {
   #end = 0;
   #commands: readonly Request[] | undefined;
 
-  static begin(): Transaction {
-    return pool.pop() ?? new Transaction();
+  static begin(rulesVersion: number): Transaction {
+    const transaction = pool.pop() ?? new Transaction();
+    transaction.rulesVersion = rulesVersion;
+    return transaction;
   }
 
   /** Takes back a transaction that nobody needs any more. */
   end(): void {
-    if (pool.length === pooledTransactions || this.#exec.capacityBytes > transactionKeptBytes) return this.#exec.free();
+    if (pool.length === directRunCommandsMax) return this.#exec.free();
+    if (this.#exec.capacityBytes > transactionKeptBytes) return this.#exec.free();
     this.isBroken = this.needsDoor = this.isCrossed = this.lacksShards = false;
     empty(this.shards);
     this.slot = 0;
@@ -109,10 +111,14 @@ export class Transaction {
     return this.#exec.argumentBytes;
   }
 
+  /** All commands have to fit into one EXEC, whatever client-query-buffer-limit allows. */
+  hasRoomFor({ at, next }: Request): boolean {
+    return this.#exec.request.next + next - at <= MAX_COMMAND_BYTES;
+  }
+
   /** Adds a command with these CommandFlag bits for database `db`, all of whose keys are in `home`. */
   add(request: Request, flags: number, home: number, db: number, shardCount: number): void {
-    // All commands have to fit into one EXEC, whatever client-query-buffer-limit allows.
-    if (this.#exec.request.next + request.next - request.at > MAX_COMMAND_BYTES) {
+    if (!this.hasRoomFor(request)) {
       this.isBroken = true;
       return;
     }

@@ -25,11 +25,10 @@ export class ClientFigures {
   /** Takes no longer with more clients. */
   noteCounts(): void {
     const { figures } = this;
-    const { waiting, local, keyWaits, sessions, throttle, judge: { forwarding } } = this.#node.door;
+    const { waiting, local, keyWaits, throttle, judge: { forwarding } } = this.#node.door;
     const { broker, tracking } = this.#news;
     figures[Figure.blockedCount] = waiting.blockedCount + local.patience.count;
     figures[Figure.timeoutCount] = keyWaits.timedCount;
-    figures[Figure.watchingCount] = sessions.watchers.size;
     figures[Figure.subscriberCount] = broker.clientCount + (forwarding?.router.listenerCounts?.subscribers ?? 0);
     figures[Figure.trackingCount] = tracking.clientCount + (forwarding?.router.listenerCounts?.trackers ?? 0);
     figures[Figure.trackedKeyCount] = tracking.keyCount;

@@ -3,12 +3,12 @@ import { parsedBytesMax } from '../../base/capacities.ts';
 import { isGroupMember, Setting } from '../../channel/control.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import { followsLinks } from '../../commands/table/command.ts';
-import { execId } from '../../commands/table/table.ts';
+import { execId, multiId } from '../../commands/table/table.ts';
 import type { Piece } from '../../replication/received-stream.ts';
 import type { Host } from '../host.ts';
 import type { ReplayClient } from '../cluster/slot-migration/replay-client.ts';
 import type { Routing } from './routing.ts';
-import { multiId, selectId } from './stream-router.ts';
+import { selectId } from './stream-router.ts';
 
 type Surroundings = Pick<Host, 'pool' | 'stats'>;
 

@@ -8,7 +8,9 @@
 import { routedBytesMin, routedCommandsMin } from '../../base/capacities.ts';
 import { maxRingArguments, packContext, RequestFlag } from '../../channel/records.ts';
 import { CommandFlag } from '../../commands/table/command.ts';
-import { arityOf, execId, flagsOf, fullNames, lookup, lookupSubcommand, Place, placeOf, rows, singleKeyOf } from '../../commands/table/table.ts';
+import {
+  arityOf, execId, flagsOf, fullNames, lookup, lookupSubcommand, multiId, Place, placeOf, rows, singleKeyOf,
+} from '../../commands/table/table.ts';
 import { KeyHomes } from '../../door/judge/key-homes.ts';
 import { parseInteger } from '../../protocol/ascii.ts';
 import type { Request } from '../../protocol/request.ts';
@@ -16,7 +18,7 @@ import type { Router } from '../../replication/received-stream.ts';
 import { entryWord, homeOfKey, slotBits } from '../../shard/routed-parts.ts';
 import { Routing, writeEntry } from './routing.ts';
 
-export const [multiId, selectId] = [fullNames.indexOf('multi'), fullNames.indexOf('select')];
+export const selectId = fullNames.indexOf('select');
 /** Its channel stands in for a key. */
 const publishId = fullNames.indexOf('publish');
 /** What a row has if its command needs more of the door than its keys tell. */

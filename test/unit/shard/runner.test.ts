@@ -126,7 +126,7 @@ describe('a command over several shards, of which one has a slow command', () =>
     const { rig, send, a, b } = open();
     rig.control.locks.mayBeSlow = (shard) => shard === 1;
     const direct = rig.doors[0]!.links.direct!;
-    direct.tryExecute = direct.tryExecuteRun = () => Reason.contention;
+    direct.tryExecute = () => Reason.contention;
     const joint = await send(`MSET ${a} 1 ${b} 1`);
     for (let i = 0; i <= retriesMax; i++) await rig.drain();
     expect([joint.received, rig.node.shardStats[1]!.get(Counter.batches)]).toEqual(['+OK\r\n', retriesMax + 1]);
