@@ -23,8 +23,8 @@ export class ArgumentCache<Value> {
     const known = this.#arguments[place]!;
     if (known.byteLength !== length) return undefined;
     let at = 0;
-    for (; at <= length - 4; at += 4) {
-      if (known.getInt32(at, true) !== view.getInt32(offset + at, true)) return undefined;
+    for (; at <= length - 8; at += 8) {
+      if (known.getBigInt64(at, true) !== view.getBigInt64(offset + at, true)) return undefined;
     }
     for (; at < length; at++) if (known.getUint8(at) !== view.getUint8(offset + at)) return undefined;
     return this.#values[place];

@@ -15,8 +15,8 @@ import type { Keyspace } from './keyspace.ts';
 export const knownArgumentsMax = 256;
 /** No further command is added once there are so many keys. Their entries stay in the processor's first cache. */
 const keysAheadMax = 64;
-const nothing = new Int32Array(0);
 const lineWords = 16;
+const nothing = new Int32Array(lineWords);
 /** The processor fetches the rest of a longer value by itself. */
 const fetchedBytesMax = 512;
 /** The words of an entry with a usual key and a short value, and those of that value. */
@@ -137,11 +137,12 @@ export class KeysAhead {
     for (let at = 0; at < length; at++) {
       const key = keys[at]!;
       const { keyspace } = key;
+      key.tag = key.word = 0;
+      if (key.db < 0) continue;
       keyspace.arena.refresh();
       key.memory = keyspace.arena.i32;
-      const root = key.db < 0 ? 0 : keyspace.rootOf(key.db, key.slot);
-      if (root === 0) key.tag = key.word = 0;
-      else findHomeBucket(key, root);
+      const root = keyspace.rootOf(key.db, key.slot);
+      if (root !== 0) findHomeBucket(key, root);
     }
     let read = 0;
     for (let at = 0; at < length; at++) {

@@ -13,7 +13,7 @@ import { compareBytes } from '../base/compare-bytes.ts';
 const tableWord = 5;
 const countWord = 6;
 const chainsWord = 7;
-const leastChains = 16;
+const leastChains = 4;
 
 const nextByKey = 0;
 const nextByClient = 1;
@@ -22,8 +22,10 @@ const clientWord = 3;
 const databaseWord = 4;
 const lengthWord = 5;
 const headWords = 6;
-/** This bit of the database's word says that the key has been changed. */
+/** These bits of the database's word say that the key has been changed, and that its time may come to be over. */
 const changedMark = 1 << 16;
+const expiringMark = 1 << 17;
+const databaseMask = changedMark - 1;
 
 /** A key that is or may be watched; filled anew for each, so that nothing is allocated. */
 export class WatchedKey {
@@ -60,7 +62,7 @@ export class Watches {
   }
 
   /** Makes `client` watch a key from now on, if it does not already. Throws ArenaFullError. */
-  add(client: number, key: WatchedKey): void {
+  add(client: number, key: WatchedKey, mayExpire = true): void {
     if (this.#find(client, key)) return;
     const { db, hash, bytes, offset, length } = key;
     this.#makeRoom();
@@ -69,7 +71,7 @@ export class Watches {
     const at = watch * 2;
     i32[at + hashWord] = hash;
     i32[at + clientWord] = client;
-    i32[at + databaseWord] = db;
+    i32[at + databaseWord] = mayExpire ? db | expiringMark : db;
     i32[at + lengthWord] = length;
     copyBytes(u8, (at + headWords) * 4, bytes, offset, length);
     this.#link(watch);
@@ -102,7 +104,8 @@ export class Watches {
         from = watch * 2 + nextByClient;
         continue;
       }
-      isChanged ||= (i32[watch * 2 + databaseWord]! & changedMark) !== 0 || this.#test(watch, isOver);
+      const marks = i32[watch * 2 + databaseWord]!;
+      isChanged ||= (marks & changedMark) !== 0 || ((marks & expiringMark) !== 0 && this.#test(watch, isOver));
       i32[from] = i32[watch * 2 + nextByClient]!;
       this.#unlinkFromKey(watch);
       this.#arena.free(watch, Purpose.index);
@@ -130,13 +133,13 @@ export class Watches {
   #isOf(watch: number, { db, hash, bytes, offset, length }: WatchedKey): boolean {
     const { i32, u8 } = this.#arena;
     const at = watch * 2;
-    return i32[at + hashWord] === hash && (i32[at + databaseWord]! & ~changedMark) === db &&
+    return i32[at + hashWord] === hash && (i32[at + databaseWord]! & databaseMask) === db &&
       compareBytes(u8, (at + headWords) * 4, i32[at + lengthWord]!, bytes, offset, length) === 0;
   }
 
   #test(watch: number, test: KeyTest): boolean {
     const { i32 } = this.#arena;
-    return test(i32[watch * 2 + databaseWord]! & ~changedMark, (watch * 2 + headWords) * 4, i32[watch * 2 + lengthWord]!);
+    return test(i32[watch * 2 + databaseWord]! & databaseMask, (watch * 2 + headWords) * 4, i32[watch * 2 + lengthWord]!);
   }
 
   /** Returns all watches, in no order. */
@@ -165,7 +168,8 @@ export class Watches {
 
   #link(watch: number): void {
     const { i32 } = this.#arena;
-    const [byKey, byClient] = [this.#chainOfKey(i32[watch * 2 + hashWord]!), this.#chainOfClient(i32[watch * 2 + clientWord]!)];
+    const byKey = this.#chainOfKey(i32[watch * 2 + hashWord]!);
+    const byClient = this.#chainOfClient(i32[watch * 2 + clientWord]!);
     i32[watch * 2 + nextByKey] = i32[byKey]!;
     i32[watch * 2 + nextByClient] = i32[byClient]!;
     i32[byKey] = watch;
@@ -189,7 +193,7 @@ export class Watches {
     const watches = this.#all();
     if (before > 0) this.#dropTable();
     const { i32 } = this.#arena;
-    i32.fill(0, table * 2, table * 2 + chains * 2);
+    for (let at = table * 2; at < (table + chains) * 2; at++) i32[at] = 0;
     i32[rootIndex + tableWord] = table;
     i32[rootIndex + chainsWord] = chains;
     for (const watch of watches) this.#link(watch);

@@ -7,25 +7,31 @@ import { firstKeyOf, flagsOf, keyStepOf, rows, singleKeyOf } from '../commands/t
 import { type KeysAhead, knownArgumentsMax } from '../keyspace/keys-ahead.ts';
 import type { Request } from '../protocol/request.ts';
 
+type Range = { first: number; end: number; step: number; tail?: number };
+
 /** By command: the range of arguments whose keys are fetched. It begins at 1 or 2. The step is 0 if there is none. */
 const ranges = rows.map(rangeOf);
 const firstOf = Uint8Array.from(ranges, (range) => range?.first ?? 0);
 const endOf = Uint16Array.from(ranges, (range) => range?.end ?? 0);
+/** The number of arguments behind the keys of BLPOP and its kind. */
+const tailOf = Uint8Array.from(ranges, (range) => range?.tail ?? 0);
 const stepOf = Uint8Array.from(ranges, (range) => range?.step ?? 0);
 
-function rangeOf(row: CommandRow, id: number): { first: number; end: number; step: number } | undefined {
+function rangeOf(row: CommandRow, id: number): Range | undefined {
   const step = keyStepOf[id]!;
   if (step === 1 || step === 2) return { first: 1, end: knownArgumentsMax, step };
   if (step !== 0 || singleKeyOf[id] === 1) return { first: 1, end: 2, step: 1 };
-  if (row.keys.length < 2 || row.locateKeys !== undefined || 'sessionArgument' in row) return undefined;
+  if ((row.keys.length < 2 && !('mayWait' in row)) || row.locateKeys !== undefined || 'sessionArgument' in row) return undefined;
   // The keys of RENAME, SUNIONSTORE, BITOP and their like have several specifications, but lie side by side.
   let end = firstKeyOf[id]!;
+  let tail = 0;
   for (const { begin, find } of row.keys) {
     if (!('index' in begin) || begin.index !== end || !('lastKey' in find)) return undefined;
-    if (find.step !== 1 || find.limit > 1 || find.lastKey < -1) return undefined;
+    if (find.step !== 1 || find.limit > 1) return undefined;
+    tail = Math.max(0, -1 - find.lastKey);
     end = find.lastKey < 0 ? knownArgumentsMax : end + find.lastKey + 1;
   }
-  return firstKeyOf[id]! <= 2 ? { first: firstKeyOf[id]!, end, step: 1 } : undefined;
+  return firstKeyOf[id]! <= 2 ? { first: firstKeyOf[id]!, end, step: 1, tail } : undefined;
 }
 
 /** Adds a command to `ahead`, whose database is set. `slots` are those of its keys by argument, if a door has found them. */
@@ -36,7 +42,7 @@ export function addKeysAhead(ahead: KeysAhead, command: Call | Request, slots?: 
   const needsValue = (flagsOf[id]! & leavesValues) === 0;
   const first =
     firstOf[id] === 1 ? ahead.add(command.slot, bytes, command.offset(1), command.length(1)) : ahead.addNone();
-  const end = Math.min(argc, endOf[id]!);
+  const end = Math.min(argc - tailOf[id]!, endOf[id]!);
   first.needsValue = needsValue;
   first.endArgument = end;
   first.shift = step - 1;

@@ -16,12 +16,13 @@ import { countAsked, elementsOfValue, handledElement, soonMs } from '../commands
 import { CommandFlag, type CommandRow, type ShardCommand, usualQuickArgc } from '../commands/table/command.ts';
 import { findKeys, KeyList } from '../commands/table/keys.ts';
 import { execId, extentOf, flagsOf, quickArgcOf, rows, singleKeyOf } from '../commands/table/table.ts';
+import { hasSlowPart, planWord } from '../commands/transactions/plan.ts';
 import { fieldExpiryFlag, isCold, typeOf, ValueType } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { hasSlowValues } from '../keyspace/read-cold.ts';
 import { Request } from '../protocol/request.ts';
 import { ColdWork } from './cold-work.ts';
-import { largestBytesOf, ShardFlag } from './shard-flags.ts';
+import { largestBytesOf, ShardFlag, valueFlags } from './shard-flags.ts';
 
 const elementsOfArgument = 8;
 const largeWriteBytes = 4096;
@@ -88,6 +89,7 @@ export class WorkBound {
    * together. `flags` are those of its shards, if they are known.
    */
   admits(call: Call, further = 0, flags = -1): boolean {
+    if (further === 0 && (flags & valueFlags) === 0 && takesFewSteps(call)) return ++this.#elements <= shortElements;
     this.#flags = flags;
     this.#isAlone = flags >= 0 && call.id !== execId;
     // A direct command's predecessors have been executed, so their results are measured with its keys.
@@ -234,6 +236,14 @@ export class WorkBound {
     for (let i = 0; i < this.#keys.length; i++) elements += ofKey(call, this.#keys.at(i), extentOf[id] === Extent.unknown ? Math.min(copies, 1) : copies);
     return elements;
   }
+}
+
+/** Whether a command, or all that it carries, takes a few steps in shards of small values. */
+function takesFewSteps(call: Call): boolean {
+  const { id, participants, keyspaces } = call;
+  if (id === execId ? (call.planWord(planWord.flags) & hasSlowPart) !== 0 : call.argc > plainArgcOf[id]!) return false;
+  for (let i = 0; i < participants.length; i++) if (hasSlowValues(keyspaces[participants[i]!]!)) return false;
+  return call.spanBytes < largeWriteBytes;
 }
 
 function ofKey(call: Call, i: number, count: number): number {

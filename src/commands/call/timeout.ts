@@ -5,6 +5,8 @@ import { parseDouble } from '../../base/parse-double.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { Call } from './call.ts';
 
+const timeMsMax = Number(INT64_MAX);
+
 /** Reads a time in seconds and returns it in milliseconds, where 0 is for ever. Returns undefined after an error reply. */
 export function readTimeout(call: Call, i: number): number | undefined {
   const seconds = parseDouble(call.bytes, call.offset(i), call.length(i));
@@ -25,7 +27,7 @@ export function readTimeoutMs(call: Call, i: number): number | undefined {
 function judge(call: Call, timeoutMs: number): number | undefined {
   if (timeoutMs < 0) return refuse(call, errors.timeoutNegative);
   // Nobody lives to see the end of a time that a number cannot hold exactly.
-  return timeoutMs > Number(INT64_MAX) - call.nowMs ? refuse(call, errors.timeoutOutOfRange) : Math.min(timeoutMs, Number.MAX_SAFE_INTEGER);
+  return timeoutMs > timeMsMax - call.nowMs ? refuse(call, errors.timeoutOutOfRange) : Math.min(timeoutMs, Number.MAX_SAFE_INTEGER);
 }
 
 function refuse(call: Call, error: string): undefined {

@@ -86,12 +86,16 @@ function refusalOfDatabases(call: Call): string {
 /** Ends the client's watches in the shards held. Returns true if one of its keys has been changed, or its time is over. */
 function endWatches(call: Call): boolean {
   let isChanged = false;
-  for (const keyspace of call.heldKeyspaces()) {
-    if (keyspace.watches.count === 0) continue;
-    const isOver = (db: number, offset: number, length: number): boolean => isKeyOver(call, keyspace, db, offset, length);
-    if (keyspace.watches.release(call.connection, isOver)) isChanged = true;
-    call.host.watchesChanged();
+  for (let i = 0; i < call.participants.length; i++) {
+    const keyspace = call.keyspaces[call.participants[i]!]!;
+    if (keyspace.watches.count > 0 && endWatchesIn(call, keyspace)) isChanged = true;
   }
+  return isChanged;
+}
+
+function endWatchesIn(call: Call, keyspace: Keyspace): boolean {
+  const isChanged = keyspace.watches.release(call.connection, (...key) => isKeyOver(call, keyspace, ...key));
+  call.host.watchesChanged();
   return isChanged;
 }
 

@@ -18,6 +18,9 @@ export const PlanMode = {
 } as const;
 export type PlanMode = (typeof PlanMode)[keyof typeof PlanMode];
 
+/** Beside the CommandFlag bits of a plan: some command may take more than a few steps. */
+export const hasSlowPart: number = 1 << 23;
+
 /** The number in the place of a command's id that says that the only argument is a reply. */
 export const replyId = -1;
 

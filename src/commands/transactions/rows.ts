@@ -1,4 +1,5 @@
 /** MULTI, EXEC, DISCARD, WATCH and UNWATCH. Queued commands are kept in the door (door/transactions/transaction.ts), watches in the shards. */
+import { expiryFlag, fieldExpiryFlag } from '../../keyspace/entry.ts';
 import { WatchedKey } from '../../keyspace/watches.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { Call } from '../call/call.ts';
@@ -64,10 +65,13 @@ export const transactionCommands: readonly CommandRow[] = [discard, exec, multi,
 /** Watches keys. One whose time is over is removed first: it cannot be over again. */
 function watchKeys(call: Call): void {
   for (let i = 1; i < call.argc; i++) {
-    call.peek(i);
+    const entry = call.peek(i);
     const keyspace = call.keyspaceOf(i);
-    const [offset, length] = [call.offset(i), call.length(i)];
-    keyspace.watches.add(call.connection, watched.at(call.db, keyspace.hashOf(call.bytes, offset, length), call.bytes, offset, length));
+    const offset = call.offset(i);
+    const length = call.length(i);
+    watched.at(call.db, keyspace.hashOf(call.bytes, offset, length), call.bytes, offset, length);
+    const mayExpire = entry !== 0 && (keyspace.arena.i32[entry * 2]! & (expiryFlag | fieldExpiryFlag)) !== 0;
+    keyspace.watches.add(call.connection, watched, mayExpire);
   }
   call.host.watchesChanged();
   call.reply.ok();

@@ -12,8 +12,9 @@ import { withRoom } from '../../base/with-room.ts';
 import { copyWords, WORDS_MOST_BYTES } from '../../base/word-copier.ts';
 import { followsLinks, type ShardCommand } from '../../commands/table/command.ts';
 import { execId, flagsOf, rows } from '../../commands/table/table.ts';
-import { partWord, type PlanMode, planWord, replyId } from '../../commands/transactions/plan.ts';
+import { hasSlowPart, partWord, type PlanMode, planWord, replyId } from '../../commands/transactions/plan.ts';
 import { Request } from '../../protocol/request.ts';
+import { plainArgcOf } from '../../shard/work-bound.ts';
 import { giveSharedMemoryBack, isSharedMemory, withSharedRoom } from '../../socket/input-memory.ts';
 
 const execName = Buffer.from('exec');
@@ -69,7 +70,8 @@ export class ExecRequest {
   add(added: Request, db: number, shardCount: number, flags = flagsOf[added.id]!, copy = copyBytes): void {
     const { id } = added;
     this.#part(added, db, copy);
-    this.request.args[planWord.flags]! |= flags | (flagsOf[id]! & followsLinks);
+    const slowFlag = added.argc <= plainArgcOf[id]! ? 0 : hasSlowPart;
+    this.request.args[planWord.flags]! |= flags | (flagsOf[id]! & followsLinks) | slowFlag;
     if (mayNeedMore[id] === 1) this.#addShards(added, shardCount);
   }
 

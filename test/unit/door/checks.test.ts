@@ -24,7 +24,7 @@ it.each([
   [['GET a'], 0],
   [['SET a 1', 'MGET a b'], 0],
   [['MULTI', 'INCR a', 'EXEC'], 0],
-  [['WATCH a'], 1],
+  [['WATCH a'], 0],
   [['BLPOP b 0'], 1],
   [['CLIENT SETNAME x'], 1],
 ])('%j leaves %i ends of turns to do', async (lines, count) => {
