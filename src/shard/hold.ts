@@ -20,8 +20,8 @@ import { LockMode } from '../channel/shard-locks.ts';
 import { Counter } from '../channel/shard-stats.ts';
 import type { Call } from '../commands/call/call.ts';
 import { isShortScript } from '../commands/call/extent.ts';
-import { CommandFlag, sharesLock } from '../commands/table/command.ts';
-import { extentOf, flagsOf } from '../commands/table/table.ts';
+import { CommandFlag } from '../commands/table/command.ts';
+import { extentOf, flagsOf, Use, useOf } from '../commands/table/table.ts';
 import { KeyEvent } from '../effects/key-events.ts';
 import { moveEagerly, movesAllTheTime } from '../keyspace/key-mover.ts';
 import { Work } from './commit.ts';
@@ -34,14 +34,6 @@ import { ShardFlag, ShardFlags } from './shard-flags.ts';
 import type { ShardParts } from './shard-parts.ts';
 import type { Shard } from './shard.ts';
 import { isScript, WorkBound } from './work-bound.ts';
-
-/** What a command needs of its shards. A hold serves the commands that need no more than its first. */
-const Use = { none: 0, sharedRead: 1, read: 2, write: 3 } as const;
-type Use = (typeof Use)[keyof typeof Use];
-const useOf = Uint8Array.from(flagsOf, (flags) => {
-  if ((flags & sharesLock) !== 0) return Use.sharedRead;
-  return (flags & CommandFlag.readonly) !== 0 ? Use.read : Use.write;
-});
 
 /** The result of one attempt. Unless that is `Reason.none`, nothing has changed. */
 const needsExclusiveLocks = -1;

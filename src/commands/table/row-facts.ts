@@ -122,6 +122,7 @@ export interface RowBase {
    * Others are queued.
    */
   readonly inTransaction?: 'runs' | { readonly answer: string };
+  readonly beginsTransaction?: true;
 }
 
 /** The arguments of a request before it is routed; 0 is the command's name. */

@@ -63,9 +63,17 @@ export const quickArgcOf = Uint8Array.from(rows, quickArgc);
 /** What tells how much work a reader is (Extent). */
 export const extentOf = Uint8Array.from(rows, (row) => ('extent' in row ? row.extent! : Extent.unknown));
 
+/** What a command needs of its shards. A hold serves the commands that need no more than its first. */
+export const Use = { none: 0, sharedRead: 1, read: 2, write: 3 } as const;
+export type Use = (typeof Use)[keyof typeof Use];
+export const useOf = Uint8Array.from(flagsOf, (flags) => {
+  if ((flags & sharesLock) !== 0) return Use.sharedRead;
+  return (flags & CommandFlag.readonly) !== 0 ? Use.read : Use.write;
+});
+
 /** EXEC, which carries the commands of a transaction to the shards. */
 export const execId = rows.findIndex((row) => 'carriesCommands' in row);
-export const multiId = rows.findIndex(({ name }) => name === 'multi');
+export const multiId = rows.findIndex((row) => 'beginsTransaction' in row);
 
 const idByRow = new Map(rows.map((row, id) => [row, id]));
 const names = new NameTable(rows.map(({ name }) => name), topLevelCount);

@@ -14,7 +14,7 @@ const watched = new WatchedKey();
 const multi = anyDoorRow('multi', {
   arity: 1, flags: always,
   since: '1.2.0', summary: 'Begins a transaction.', syntax: 'MULTI',
-  isImmediate: true, needsOnlySession: true, inTransaction: { answer: errors.nestedMulti },
+  isImmediate: true, needsOnlySession: true, beginsTransaction: true, inTransaction: { answer: errors.nestedMulti },
   execute({ session, reply }) {
     session.beginTransaction();
     reply.ok();

@@ -18,9 +18,10 @@ import { moveBucket } from '../../../structures/table-moving.ts';
 import type { Failures, IndexFigures } from '../questions.ts';
 import type { IndexDefinition } from '../schema.ts';
 import { stemmedBytesMinOf } from '../settings.ts';
+import { type Column, listedValuesOf } from './column.ts';
 import { documentHeaderWords, Documents, DocumentWord, Fact, factCount, TermEntry } from './document.ts';
 import { BadValue, type Extract, Extractor } from './extract.ts';
-import { NumberLists, valueOfPoint } from './number-lists.ts';
+import { NumberLists } from './number-lists.ts';
 import { Readers } from './readers.ts';
 import { Cursor, listRootWords, SortedLists } from './sorted-lists.ts';
 import { Place, type Source } from './source.ts';
@@ -42,16 +43,6 @@ export interface Key {
   bytes: Uint8Array;
   offset: number;
   length: number;
-}
-
-/** A field whose values documents have as doubles. */
-export interface Column {
-  readonly number: number;
-  readonly field: number;
-  readonly isGeo: boolean;
-  /** The root of its list of numbers; 0 if it has none. */
-  readonly list: number;
-  readonly vectors: VectorIndex | undefined;
 }
 
 /** All of an index at rest that is not in the arena. Plain data. */
@@ -254,7 +245,7 @@ export class ShardIndex {
       this.#lists.of(old).replaceAddress(arena.i32[entry]! * 2 + TermWord.documents, document);
     }
     for (const column of this.columns) {
-      const values = this.#listedValuesOf(old, column);
+      const values = listedValuesOf(documents, old, column);
       for (const value of values) numbers.at(value, old).replaceAddress(column.list, document);
     }
     mover.release(old);
@@ -361,7 +352,7 @@ export class ShardIndex {
       yield* this.#writeTerms(document, distinct, occurrences, extract);
       yield* this.#withRoom(distinct.length, (i) => terms.addDocument(distinct[i]!, document));
       for (const column of this.columns) {
-        const values = this.#listedValuesOf(document, column);
+        const values = listedValuesOf(this.documents, document, column);
         yield* this.#withRoom(values.length, (i) => this.numbers.at(values[i]!, document).add(column.list));
       }
       this.#keyspace.assureRoom(spareBytes + extract.vectorBytes);
@@ -477,7 +468,7 @@ export class ShardIndex {
     const first = documents.termsAt(document);
     yield* inSteps(documents.word(document, DocumentWord.termCount), entriesPerStep, (i) => terms.removeDocument(arena.i32[first + i * TermEntry.words]!, document));
     for (const column of this.columns) {
-      const values = this.#listedValuesOf(document, column);
+      const values = listedValuesOf(documents, document, column);
       yield* inSteps(values.length, entriesPerStep, (i) => void this.numbers.at(values[i]!, document).remove(column.list));
     }
     arena.free(document, Purpose.index);
@@ -491,13 +482,5 @@ export class ShardIndex {
         }
       }
     }
-  }
-
-  /** Returns the values under which a document is in a column's list, each once. */
-  #listedValuesOf(document: number, { number, isGeo, list }: Column): number[] {
-    if (list === 0) return [];
-    const own = this.documents.valuesOf(document, number);
-    const values = isGeo ? own.flatMap((longitude, i) => (i % 2 === 0 ? valueOfPoint(longitude, own[i + 1]!) : [])) : own;
-    return values.length > 1 ? [...new Set(values)] : values;
   }
 }
