@@ -30,7 +30,7 @@ interface TurnsEffort extends ApplicationsEffort {
 
 /** A server with the clients of one load. */
 interface Subject extends TurnSubject {
-  readonly clients: TurnSubject['clients'] & { close(): unknown };
+  readonly clients: { run(seconds: number, perSecond?: number): Answered | Promise<Answered>; close(): unknown };
 }
 
 const [peerWarmUpSeconds, pacedSeconds] = [0.3, 0.5];
