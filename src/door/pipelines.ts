@@ -222,7 +222,7 @@ export class Pipelines {
   #goOnWithTransaction(session: Session, bytes: Uint8Array, start: number, end: number): number {
     const transaction = session.transaction!;
     let at = start;
-    for (let count = directRunCommandsMax; count === directRunCommandsMax && mayGoOn(session); ) {
+    for (let count = directRunCommandsMax; count === directRunCommandsMax && mayGoOn(session);) {
       const before = transaction.count;
       if (this.#checks.arePlain) at = this.#fill(session, transaction, bytes, at, end);
       count = transaction.count - before;

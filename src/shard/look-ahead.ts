@@ -21,7 +21,8 @@ function rangeOf(row: CommandRow, id: number): Range | undefined {
   const step = keyStepOf[id]!;
   if (step === 1 || step === 2) return { first: 1, end: knownArgumentsMax, step };
   if (step !== 0 || singleKeyOf[id] === 1) return { first: 1, end: 2, step: 1 };
-  if ((row.keys.length < 2 && !('mayWait' in row)) || row.locateKeys !== undefined || 'sessionArgument' in row) return undefined;
+  if ((row.keys.length < 2 && !('mayWait' in row)) || row.locateKeys !== undefined || 'sessionArgument' in row)
+    return undefined;
   // The keys of RENAME, SUNIONSTORE, BITOP and their like have several specifications, but lie side by side.
   let end = firstKeyOf[id]!;
   let tail = 0;
