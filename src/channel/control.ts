@@ -219,6 +219,8 @@ export class Control {
   readonly texts: SharedValue<Readonly<Record<string, string>>>;
   /** Holds SlotMark bits for each slot. */
   readonly slotMarks: Uint8Array;
+  /** See keyspace/key-digests.ts. */
+  readonly keyDigests: Float64Array;
   /** Holds 1 for each slot whose keys are only left over from a migration of this node's present or former primary. */
   readonly leftoverSlots: Uint8Array;
   /** Holds 1 for each slot whose keys its shard is to delete (shard/slot-drop.ts). */
@@ -296,6 +298,7 @@ export class Control {
     this.expiryDoneMs = layout.floats(shardCount);
     this.expirySampleDueMs = layout.floats(shardCount);
     this.settings = layout.floats(settingCount);
+    this.keyDigests = layout.floats(2 * SLOT_COUNT + shardCount);
     this.slotMarks = layout.bytes(SLOT_COUNT);
     this.leftoverSlots = layout.bytes(SLOT_COUNT);
     this.droppedSlots = layout.bytes(SLOT_COUNT);

@@ -11,6 +11,7 @@
  *
  * Beside the words of the log (effect-log.ts):
  *   40   database that the walk is in     41   slot     42   hash position within it     43   1 once all keys are written
+ *   44   1 once it is sealed
  *   46   bytes of changes, as against keys     47   the position up to which these are counted
  *   48   1 while a key is being written in parts     49   position of its next part     50..52   its database, slot and hash
  *   53   1 while keys are being written, as against changes     55   1 while the tap is open on the shard
@@ -27,6 +28,7 @@ const databaseWord = 40;
 const slotWord = 41;
 const positionWord = 42;
 const overWord = 43;
+const sealedWord = 44;
 const changeBytesWord = 46;
 const countedWord = 47;
 export const PartWord = { isWithin: 48, position: 49, database: 50, slot: 51, hash: 52 } as const;
@@ -80,6 +82,18 @@ export function isTapOpen({ words }: EffectLog): boolean {
 
 export function setTapOpen({ words }: EffectLog, isOpen: boolean): void {
   words[openWord] = Number(isOpen);
+}
+
+/**
+ * Has the tap tell no further change to a key. That is for slots whose writes are paused, where keys still expire and
+ * are evicted.
+ */
+export function seal({ words }: EffectLog): void {
+  words[sealedWord] = 1;
+}
+
+export function isSealed({ words }: EffectLog): boolean {
+  return words[sealedWord] === 1;
 }
 
 /** The place that the walk through a shard's keys has come to. */

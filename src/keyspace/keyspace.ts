@@ -29,6 +29,7 @@ import {
   keyOffset, newCollectionEntry, type NextExpiry, outsideFlag, ownExpiryFlag, rejectedFlags, typeOf,
   typeOfKey, ValueType, writeExpiry, writeKey,
 } from './entry.ts';
+import type { KeyDigests } from './key-digests.ts';
 import { Kinds } from './kinds.ts';
 import { KeptValues } from './kept-values.ts';
 import { Lists } from './lists.ts';
@@ -65,6 +66,7 @@ export interface KeyspaceShape {
 export class Keyspace {
   /** New keys are noted here while somebody is told of them. */
   newKeys: NewKey[] | undefined;
+  digests: KeyDigests | undefined;
   readonly arena: Arena;
   readonly table: Table;
   readonly shard: number;
@@ -291,9 +293,7 @@ export class Keyspace {
 
   // Any type.
 
-  /**
-   * Tells of an entry that has taken the place of another as if its key were new. Redis does so where it removes the old one first.
-   */
+  /** Tells of an entry that has replaced another as if its key were new, as Redis does where it removes that first. */
   noteRenewed(db: number, entry: number): void {
     if (this.newKeys !== undefined && replacement.replaced !== Replaced.nothing) this.#noteNew(this.newKeys, db, entry);
   }
@@ -306,6 +306,7 @@ export class Keyspace {
     const former = chargeTo(db);
     this.#roots.countFlags(db, slot, entry, arena.i32[entry * 2]!, 0);
     this.candidates.remove(db, entry);
+    if (db === 0) this.digests?.note(slot, entry, hash, -1);
     const open = arena.open(0);
     this.table.remove(this.#roots.of(db, slot), hash, entry);
     arena.open(open);
@@ -400,6 +401,7 @@ export class Keyspace {
     this.dueTimes.release(db);
     this.candidates.clear(db);
     this.#roots.forget(db);
+    if (db === 0) this.digests?.forget();
   }
 
   /** Removes every key of a slot. The caller tells indexes of that (changed-keys.ts). */
@@ -416,6 +418,7 @@ export class Keyspace {
       this.unlinked.freeEntry(entry);
     });
     this.table.clear(root);
+    if (db === 0) this.digests?.forgetSlot(slot);
     this.dueTimes.shrink(db, slot);
     chargeTo(former);
   }
@@ -425,6 +428,7 @@ export class Keyspace {
     changeMark.isSet = true;
     this.changedKeys.addAll(Math.min(a, b));
     this.#roots.swap(a, b);
+    this.digests?.forget();
     this.candidates.swap(a, b);
   }
 
@@ -434,6 +438,7 @@ export class Keyspace {
     const [fromA, fromB] = [this.#countSlot(a, slot), this.#countSlot(b, slot)];
     this.changedKeys.addAll(Math.min(a, b));
     this.#roots.swapSlot(a, b, slot);
+    this.digests?.forgetSlot(slot);
     this.#eachOf(a, slot, (entry) => this.candidates.transfer(b, a, entry));
     this.#eachOf(b, slot, (entry) => this.candidates.transfer(a, b, entry));
     this.accounts.swapSlot(a, b, slot);
@@ -483,11 +488,12 @@ export class Keyspace {
     }
     this.arena.open(open);
     this.#roots.countKeys(db, slot, 1);
+    if (db === 0) this.digests?.note(slot, fresh, hash, 1);
     if (this.newKeys !== undefined) this.#noteNew(this.newKeys, db, fresh);
   }
 
   #noteNew(newKeys: NewKey[], db: number, entry: number): void {
-    const { arena } = this;
-    newKeys.push({ db, key: copyOf(arena.u8, keyOffset(arena, entry), keyOffset(arena, entry) + keyLength(arena, entry)) });
+    const at = keyOffset(this.arena, entry);
+    newKeys.push({ db, key: copyOf(this.arena.u8, at, at + keyLength(this.arena, entry)) });
   }
 }

@@ -8,6 +8,7 @@ import { EffectLog, type EffectLogHandle } from '../effects/effect-log.ts';
 import { renameForClients, rows } from '../commands/table/table.ts';
 import { FileOutput } from '../effects/file-output.ts';
 import { LogControl } from '../effects/log-control.ts';
+import { KeyDigests } from '../keyspace/key-digests.ts';
 import { Keyspace } from '../keyspace/keyspace.ts';
 import { Arena } from '../memory/arena.ts';
 import type { WasmMemory } from '../memory/wasm-memory.ts';
@@ -51,6 +52,7 @@ export function attachShards(memory: ShardMemory, clock: Clock): AttachedShards 
   const keyspaces = memory.arenas.map((arena, shard) =>
     new Keyspace(Arena.attach(arena), hash, { shard, shardCount, databaseCount }, limits, sharedCold(cold, shard, control, clock)));
   for (const keyspace of keyspaces) keyspace.onLinkAcrossSlots = () => { control.settings[Setting.linksCrossSlots] = 1; };
+  for (const keyspace of keyspaces) keyspace.digests = new KeyDigests(keyspace, control.keyDigests);
   const trainer = new DictionaryTrainer(new Dictionaries(memory.dictionaries));
   for (const { compressed } of keyspaces) compressed.trainer = trainer;
   const stats = memory.stats.map((buffer) => new ShardStats(buffer, rows.length, databaseCount));

@@ -17,6 +17,7 @@ import type { CommandHost } from '../commands/call/command-host.ts';
 import type { ShardCommand } from '../commands/table/command.ts';
 import { firstKeyOf, lookup, lookupSubcommand, Place, placeOf, rows } from '../commands/table/table.ts';
 import { payer } from '../keyspace/accounts.ts';
+import type { SlotRanges } from '../keyspace/key-digests.ts';
 import { type Keyspace, slotCount } from '../keyspace/keyspace.ts';
 import { planCut } from '../persistence/batch-cut.ts';
 import { type BatchSurvey, surveyShard } from '../persistence/batch-survey.ts';
@@ -82,8 +83,8 @@ export type StoreOutcome = KeyCounts & Pick<ChunkReader, 'next' | 'recordCount'>
 
 /** Orders that only look at the data, so that it is whole whatever fails in them. */
 const looks: ReadonlySet<ShardOrder['order']> = new Set([
-  'begin-log', 'count-hot-keys', 'count-keys', 'count-sizes', 'measure-slots', 'scan-key-sizes', 'survey-keys',
-  'tell-hot-keys', 'turn-key-window',
+  'begin-log', 'count-hot-keys', 'count-sizes', 'forget-sums', 'measure-slots', 'scan-key-sizes', 'seal-tap',
+  'sum-keys', 'survey-keys', 'tell-hot-keys', 'turn-key-window',
 ]);
 
 export class ShardOrders {
@@ -118,17 +119,13 @@ export class ShardOrders {
   readonly handlers = {
     /** Answers as soon as the shard is there. */
     'hello': () => undefined,
-    /** Counts the shard's keys in some slots of a cluster. */
-    'count-keys': ({ slots }: { slots: readonly { start: number; end: number }[] }) => {
-      const { shard, shardCount } = this.#keyspace;
-      let count = 0;
-      for (const { start, end } of slots) {
-        for (let slot = start; slot <= end; slot++) {
-          if (slot % shardCount === shard) count += this.#keyspace.slotKeyCount(0, slot);
-        }
-      }
-      return count;
+    'sum-keys': ({ slots }: { slots: SlotRanges }) => this.#keyspace.digests!.summarize(slots),
+    /** Sums up the keys that a tap has told, which then tells no more. */
+    'seal-tap': ({ id, slots }: { id: string; slots: SlotRanges }) => {
+      this.#taps.seal(id);
+      return this.#keyspace.digests!.summarize(slots, Infinity);
     },
+    'forget-sums': () => this.#keyspace.digests!.forget(),
     /** Begins to write keys and effects for a reader, or ends it (effects/tap.ts). */
     'open-tap': ({ id }: { id: string }) => this.#taps.openAnnounced(id),
     'close-tap': ({ id }: { id: string }) => this.#taps.close(id),

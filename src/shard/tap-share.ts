@@ -13,7 +13,7 @@ import { EffectWriter } from '../effects/effect-writer.ts';
 import type { Effects } from '../effects/effects.ts';
 import type { KeyEvent } from '../effects/key-events.ts';
 import { type EffectReader, isToldBefore } from '../effects/shared-effects.ts';
-import { countChanges, hasPassed, hasRoomToWalk, setWritingKeys, TapLoss } from '../effects/tap.ts';
+import { countChanges, hasPassed, hasRoomToWalk, isSealed, seal, setWritingKeys, TapLoss } from '../effects/tap.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { KeyWalk, type WalkPath } from './key-walk.ts';
 
@@ -83,12 +83,16 @@ export class TapShare implements EffectReader {
   change(event: KeyEvent, key: ChangedKey): Effects | undefined {
     const { db, slot, bytes, offset, length } = key;
     const { log } = this.#writer;
-    if (this.#path.slots[slot] === 0 || this.#path.databases[db] === 0) return undefined;
+    if (this.#path.slots[slot] === 0 || this.#path.databases[db] === 0 || isSealed(log)) return undefined;
     const hash = this.#keyspace.hashOf(bytes, offset, length);
     if (isToldBefore(event, key)) this.keep(db, slot, bytes, offset, length);
     // The parts that are left would not fit those that were written.
     else if (this.#walk.isWithin(db, slot, hash)) log.lose();
     return hasPassed(log, db, slot, hash) ? this.#writer : undefined;
+  }
+
+  seal(): void {
+    seal(this.#writer.log);
   }
 
   changeDatabases(): void {

@@ -47,6 +47,11 @@ export class Taps {
     if (this.#shard === 0) share.saveNodeWide(this.#control);
   }
 
+  seal(id: string): void {
+    const share = this.#shares.get(id);
+    if (share instanceof TapShare) share.seal();
+  }
+
   /** What has been written can still be read. */
   close(id: string): void {
     const share = this.#shares.get(id);

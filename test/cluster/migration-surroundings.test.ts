@@ -88,6 +88,39 @@ describe.each(['1', '2'])('with %s I/O threads', (doorCount) => {
     expect(await source.client.call('DEL', ...keys)).toBe(keys.length);
   });
 
+  test('a destination that has one key in the place of another leaves the slot where it is', async () => {
+    const keys = ['one', 'two', 'six'].map((name) => tags[1]! + name);
+    await source.client.pipeline(keys.map((key) => ['SET', key, 'v']));
+    relay.alter = (chunk) => Buffer.from(chunk.toString('latin1').replace('}two', '}ten'), 'latin1');
+    await beginMigration(source, destination, 1, 1);
+    await whenIdle(source, destination);
+    relay.alter = undefined;
+    const message = 'the destination has other keys in the slots than the source';
+    expect((await jobs(source))[0]).toMatchObject({ state: 'failed', message });
+    expect(await destination.client.call('DBSIZE')).toBe(0);
+    expect(await source.client.call('DEL', ...keys)).toBe(keys.length);
+  });
+
+  test('keys that come and expire up to the hand-over are no difference', async () => {
+    const writer = await connect(source.server);
+    const tag = tags[1]!;
+    const keyOf = (i: number): string => `${tag}${i}`;
+    await writer.pipeline(Array.from({ length: 20_000 }, (_, i) => ['SET', keyOf(i), 'v', 'PX', 1 + (i >> 3)]));
+    const writing = (async () => {
+      for (let i = 20_000; (await writer.call('SET', keyOf(i), 'v', 'PX', 1 + (i % 50))) === 'OK'; i++);
+    })();
+    // Reads go on during the pause, and remove the keys whose time is over.
+    const reader = await connect(source.server);
+    const reading = (async () => {
+      for (let i = 0; !((await reader.call('GET', keyOf(i % 20_000))) instanceof ReplyError); i++);
+    })();
+    await migrate(source, destination, 1, 1);
+    await Promise.all([writing, reading]);
+    expect((await jobs(source))[0]).toMatchObject({ state: 'success' });
+    for (const client of [writer, reader]) client.close();
+    await destination.when('the keys have expired', async () => (await destination.client.call('DBSIZE')) === 0);
+  });
+
   test('writers that are faster than the link are slowed until it ends, and no write is lost or doubled', async () => {
     const tag = tags[2]!;
     const value = 'v'.repeat(30_000);
@@ -129,7 +162,7 @@ describe.each(['1', '2'])('with %s I/O threads', (doorCount) => {
     await source.when('they wait', async () =>
       String(await source.client.call('INFO', 'clients')).includes(`blocked_clients:${clients.length}`),
     );
-    await source.client.call('CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', 1, 1, 4, 16383, 'NODE', await destination.id());
+    await source.client.call('CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', 4, 16383, 'NODE', await destination.id());
     await source.sees(source.port, /slave/);
     for (const client of clients) {
       expect(String(await client.readReply())).toBe(`-MOVED 5 127.0.0.1:${relay.port}\r\n`);

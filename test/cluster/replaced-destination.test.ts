@@ -10,6 +10,7 @@ import type { ClusterMember } from './mixed-cluster.ts';
 const half = 8192;
 /** Keys in slot 0. */
 const [kept, deleted] = ['{06S}kept', '{06S}deleted'];
+const digest = 1;
 const taskId = 'a'.repeat(40);
 
 let cluster: MixedCluster;
@@ -82,20 +83,20 @@ describe('behind the back of an import', () => {
     expect(await answerTo('INFO keyspace')).toContain('keys=2,');
   });
 
-  test.each([[3, 4, 3], [0, 1, 1]])('two keys are not taken for %i to %i', async (least, most, shown) => {
-    const reason = `the destination has 2 keys in the slots, and the source ${shown}`;
-    expect(await say('TAKE', 9, least, most)).toBe(`-ABORTED ${reason}\r\n`);
+  test.each([3, 1])('two keys are not taken for %i', async (count) => {
+    const reason = `the destination has 2 keys in the slots, and the source ${count}`;
+    expect(await say('TAKE', 9, count, digest)).toBe(`-ABORTED ${reason}\r\n`);
   });
 
   test('a reload fails it', async () => {
     expect(await answerTo('DEBUG RELOAD')).toBe('+OK');
-    expect(await say('TAKE', 9, 2, 2)).toBe('-ABORTED a database was flushed\r\n');
+    expect(await say('TAKE', 9, 2, digest)).toBe('-ABORTED a database was flushed\r\n');
   });
 
   test('an error within a transaction fails it', async () => {
     const commands = [['MULTI'], ['SET', kept, 'v', 'NEWOPTION'], ['EXEC']];
     await say('DATA', 0, Buffer.concat(commands.map((words) => encodeRequest(...words))));
-    expect(await say('TAKE', 9, 2, 2)).toBe('-ABORTED ERR syntax error\r\n');
+    expect(await say('TAKE', 9, 2, digest)).toBe('-ABORTED ERR syntax error\r\n');
   });
 });
 

@@ -7,6 +7,8 @@ import { Transform } from 'node:stream';
 export class Relay {
   /** The bandwidth towards the target of the connections that come from now on. */
   bytesPerMs = Infinity;
+  /** Changes what goes to the target over the connections that come from now on. */
+  alter: ((chunk: Buffer) => Buffer) | undefined;
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
 
@@ -15,7 +17,8 @@ export class Relay {
       const onward = connect({ host: '127.0.0.1', port: targetPort });
       for (const [from, to] of [[socket, onward], [onward, socket]] as const) {
         this.#sockets.add(from);
-        (from === socket && this.bytesPerMs < Infinity ? from.pipe(narrowed(this.bytesPerMs)) : from).pipe(to);
+        const sent = from === socket && this.alter !== undefined ? from.pipe(altered(this.alter)) : from;
+        (from === socket && this.bytesPerMs < Infinity ? sent.pipe(narrowed(this.bytesPerMs)) : sent).pipe(to);
         from.on('error', () => from.destroy());
         from.on('close', () => {
           this.#sockets.delete(from);
@@ -41,6 +44,10 @@ export class Relay {
     this.#server.close();
     for (const socket of this.#sockets) socket.destroy();
   }
+}
+
+function altered(alter: (chunk: Buffer) => Buffer): Transform {
+  return new Transform({ transform: (chunk: Buffer, _, done) => done(null, alter(chunk)) });
 }
 
 function narrowed(bytesPerMs: number): Transform {

@@ -7,7 +7,7 @@
  *   (data …)   ───────────────▶     applies, unseen
  *   sync       ───────────────▶     has what it got on disk, so that `take` has less to do
  *   pauses writes, keeps the grant
- *   take       ───────────────▶     has as many keys as the source and all on disk, keeps that it owns the slots
+ *   take       ───────────────▶     has the same keys as the source and all on disk, keeps that it owns the slots
  *              ◀───────────────     taken
  *   keeps the new owner
  *   done       ───────────────▶     forgets the task
@@ -19,18 +19,9 @@ export type SourceMessage =
   | { readonly kind: 'establish' | 'outcome' | 'done' | 'alive' }
   /** Valkey and earlier releases send no function libraries among the data, and do not say that they do. */
   | { readonly kind: 'sync'; readonly sendsLibraries?: boolean }
-  /** `epoch` is the greatest that the source knows. Valkey and rc.4 tell no `keys`. */
-  | { readonly kind: 'take'; readonly epoch: bigint; readonly keys?: KeyBounds }
+  /** `epoch` is the greatest that the source knows. `keys` sums up those that it has sent; Valkey and rc.4 omit it. */
+  | { readonly kind: 'take'; readonly epoch: bigint; readonly keys?: Readonly<{ count: number; digest: number }> }
   | { readonly kind: 'abort'; readonly reason: string };
-
-/**
- * How many keys the destination must have. `most` is the source's count when its writes were paused, and `least` its
- * count after the last change was sent. They differ by the keys that expired or were evicted in between.
- */
-export interface KeyBounds {
-  readonly least: number;
-  readonly most: number;
-}
 
 export function otherKeyCount(atDestination: number, atSource: number): string {
   return `the destination has ${atDestination} keys in the slots, and the source ${atSource}`;

@@ -201,7 +201,7 @@ function messageOf(call: DoorCall, word: string): SourceMessage | undefined {
   if (call.argc < FIRST + 3) return undefined;
   const argument = call.latin1(FIRST + 2);
   if (word === 'take' && /^\d{1,20}$/.test(argument)) {
-    const keys = call.argc < FIRST + 5 ? {} : { keys: { least: call.int(FIRST + 3), most: call.int(FIRST + 4) } };
+    const keys = call.argc < FIRST + 5 ? {} : { keys: { count: call.int(FIRST + 3), digest: call.int(FIRST + 4) } };
     return { kind: 'take', epoch: BigInt(argument), ...keys };
   }
   return word === 'abort' ? { kind: 'abort', reason: argument } : undefined;

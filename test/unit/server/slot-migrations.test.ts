@@ -16,6 +16,7 @@ afterEach(() => { vi.useRealTimers(); });
 /** A server that keeps no record of migrations that are over. */
 const server = {
   pool: { control: { slotMarks: new Uint8Array(16384) }, feedReaders: new Set() },
+  order: () => Promise.resolve([]),
   clock: { now: () => Date.now() },
   config: { values: { ...defaultValues(), 'cluster-slot-migration-log-max-len': 0 } },
   persistence: { snapshots: { withdraw: () => undefined } },
@@ -84,7 +85,8 @@ it('fail at a defect, and log it once', async () => {
   const destination = await agreeableNode(() => undefined);
   const noteDefect = vi.fn<Host['noteDefect']>();
   // The tap of the slots cannot be opened, since the shards have no logs here.
-  const host = { ...server, noteDefect, order: () => Promise.resolve([]), setting: () => undefined, logger: { notice: () => undefined } } as unknown as Host;
+  const logger = { notice: () => undefined };
+  const host = { ...server, noteDefect, setting: () => undefined, logger } as unknown as Host;
   const migrations = openMigrations(destination.port, me, host);
   expect(migrations.beginExports(['SLOTSRANGE', '0', '9', 'NODE', other])).toBeUndefined();
   await until('the migration is over', () => migrations.activityAt(0) === undefined);

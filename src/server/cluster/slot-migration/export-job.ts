@@ -14,6 +14,8 @@ import { watchExport } from '../../../cluster/migration/watch.ts';
 import { maxEpoch } from '../../../cluster/state.ts';
 import { destinationOf } from '../../../cluster/sync/holding.ts';
 import type { JobView } from '../../../commands/call/moves.ts';
+import { addSummaries, type KeySummary } from '../../../keyspace/key-digests.ts';
+import { carryOut } from '../../persistence/carry-out.ts';
 import { ExportStream } from './export-stream.ts';
 import type { JobHost, Peer } from './job.ts';
 import { MigrationLink } from './migration-link.ts';
@@ -51,8 +53,10 @@ export class ExportJob {
   /** Whether the shards have executed everything that came before the pause. */
   #isBarrierPassed = false;
   #pausedAtMs = 0;
-  /** The number of keys in the slots when the shards passed that barrier. */
-  #pausedKeyCount = 0;
+  /** Whether the keys have been summed up once, so that the pause does not have to wait for that. */
+  #isSummed = false;
+  /** The keys in the slots when the shards passed the barrier. */
+  #sentKeys: KeySummary | undefined;
   isTrimmed = false;
   #isRunning = false;
   #hasStumbled = false;
@@ -165,7 +169,7 @@ export class ExportJob {
       const { lagBytes } = stream;
       if (stream.limitedBytes > stream.hardBytes) task.broken(nowMs, 'the other node does not keep up with the changes');
       task.progress(nowMs, lagBytes - stream.travellingBytes(nowMs));
-      if (stream.isCopied) task.copied(nowMs);
+      if (stream.isCopied && this.#isSummed) task.copied(nowMs);
       const isDrained = this.#isBarrierPassed && lagBytes === 0 && stream.loss === undefined;
       if (isDrained) task.drained(nowMs, maxEpoch(this.#host.cluster.state));
       stream.brake.look(this.#isBehind(stream, nowMs), stream.windowBytes * allowedShare);
@@ -258,9 +262,7 @@ export class ExportJob {
     const { term, state } = this.#host.cluster;
     const link = this.#link;
     const isDecisive = message.kind === 'take' || message.kind === 'done';
-    const sent = message.kind === 'take'
-      ? { ...message, keys: { least: await this.#host.countKeys(this.task.ranges), most: this.#pausedKeyCount } }
-      : message;
+    const sent = message.kind === 'take' ? { ...message, keys: this.#sentKeys! } : message;
     if (isDecisive && this.#host.cluster.isSaving) await this.#host.cluster.saved();
     if (term !== undefined && isDecisive && !await term.commit()) return;
     if (link === this.#link) link?.send(sent, state.myId, this.task.ranges);
@@ -336,6 +338,8 @@ export class ExportJob {
     server.persistence.snapshots.announce(tap);
     await server.order(() => ({ order: 'open-tap', id: tap.id }));
     this.pump(true);
+    this.#isSummed = await this.#host.sumKeys(this.task) !== undefined;
+    this.pump(true);
   }
 
   async #closeStream(): Promise<void> {
@@ -352,7 +356,8 @@ export class ExportJob {
     this.#pausedAtMs = this.#host.now();
     this.#host.settle();
     await this.#host.server.door.alone.ended();
-    this.#pausedKeyCount = await this.#host.countKeys(this.task.ranges);
+    const order = { order: 'seal-tap', id: this.#tapId, slots: this.task.ranges } as const;
+    this.#sentKeys = addSummaries(await carryOut(this.#host.server, () => order) as KeySummary[]);
     this.#isBarrierPassed = this.task.isHandingOver;
     this.pump(true);
   }

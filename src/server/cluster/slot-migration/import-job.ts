@@ -6,13 +6,14 @@
 import { Setting } from '../../../channel/control.ts';
 import { ImportTask } from '../../../cluster/migration/import-task.ts';
 import type { ImportOutput, ImportState } from '../../../cluster/migration/import-task.ts';
-import { type Answer, type KeyBounds, otherKeyCount, type SourceMessage } from '../../../cluster/migration/message.ts';
+import { type Answer, otherKeyCount, type SourceMessage } from '../../../cluster/migration/message.ts';
 import { printRanges } from '../../../cluster/migration/ranges.ts';
 import type { Range } from '../../../cluster/migration/ranges.ts';
 import { areOwned, finishSync, watchImport } from '../../../cluster/migration/watch.ts';
 import { isReplica } from '../../../cluster/node-info.ts';
 import type { JobView } from '../../../commands/call/moves.ts';
 import type { Session } from '../../../door/clients/session.ts';
+import type { KeySummary } from '../../../keyspace/key-digests.ts';
 import { ImportIntake } from './import-intake.ts';
 import type { JobHost } from './job.ts';
 import { fetchLibraries, libraryCommand, libraryLane } from './libraries.ts';
@@ -54,7 +55,7 @@ export class ImportJob {
   #shown: ImportState | undefined;
   #flushes = 0;
   /** What the source has told with its grant. */
-  #expectedKeys: KeyBounds | undefined;
+  #expectedKeys: KeySummary | undefined;
   /** Whether the source is not to be asked again: the slots are no longer its own, this node has become a replica, or a defect was met. */
   #isVoid = false;
   #isDropping = false;
@@ -145,6 +146,8 @@ export class ImportJob {
     const { task } = this;
     if (task?.isReceiving !== true) return this.#aborted();
     task.heard(this.#host.now());
+    // The slots are still empty, so their sums follow the keys as they come.
+    if (this.#intake === undefined) this.#host.sumKeys(task).catch(this.fail);
     this.#intake ??= new ImportIntake(this.#host, {
       onFailure: (reason) => (this.task === task ? this.giveUp(reason) : undefined),
       onFull: (isFull) => session.connection.hold(isFull),
@@ -324,7 +327,7 @@ export class ImportJob {
   async #sync(): Promise<void> {
     const synced = this.task;
     try {
-      await Promise.all([this.#host.sync(), synced?.state === 'syncing' ? this.#expectKeys() : undefined]);
+      await Promise.all([this.#host.sync(), synced?.state === 'syncing' ? this.#expectKeys(synced) : undefined]);
       await this.#host.replicate(synced?.state === 'syncing');
     } catch (error) {
       if (this.task === synced) this.#run((_, task) => task.broken((error as Error).message));
@@ -338,15 +341,13 @@ export class ImportJob {
     });
   }
 
-  /**
-   * Rejects unless this node has as many keys as the source, whatever may have changed them behind the import's back.
-   */
-  async #expectKeys(): Promise<void> {
-    if (this.#expectedKeys === undefined) return;
-    const { least, most } = this.#expectedKeys;
-    const count = await this.#host.countKeys(this.ranges);
-    if (count >= least && count <= most) return;
-    throw new Error(otherKeyCount(count, count < least ? least : most));
+  /** Rejects unless this node has the keys of the source, whatever may have changed them behind the import's back. */
+  async #expectKeys(task: ImportTask): Promise<void> {
+    const expected = this.#expectedKeys;
+    const own = expected && await this.#host.sumKeys(task);
+    if (expected === undefined || (own?.count === expected.count && own.digest === expected.digest)) return;
+    const isAsMany = own === undefined || own.count === expected.count;
+    throw new Error(isAsMany ? otherKeys : otherKeyCount(own.count, expected.count));
   }
 
   async #drop(): Promise<void> {
@@ -381,6 +382,7 @@ export class ImportJob {
 /** What a source says first on a new link. */
 const linkOpeners: readonly SourceMessage['kind'][] = ['establish', 'outcome', 'done'];
 const outdated: Answer = { kind: 'aborted', reason: 'the task is not under way on this connection' };
+const otherKeys = 'the destination has other keys in the slots than the source';
 const retryMs = 1000;
 const askAgainMs = 3000;
 /** A source gives a sign of life each second. */

@@ -2,6 +2,7 @@
 import type { ClusterNode } from '../../../cluster/cluster-node.ts';
 import type { Range } from '../../../cluster/migration/ranges.ts';
 import type { NodeInfo } from '../../../cluster/node-info.ts';
+import type { KeySummary } from '../../../keyspace/key-digests.ts';
 import type { Host } from '../../host.ts';
 
 /**
@@ -19,8 +20,11 @@ export interface JobHost {
   insist<Result>(action: () => Promise<Result>): Promise<Result | undefined>;
   /** Sets the marks and holds of slots anew, as the states of all tasks require. Called when a task has taken a step. Never throws. */
   readonly settle: () => void;
-  /** Counts the keys of slots, behind all commands so far. */
-  countKeys(ranges: readonly Range[]): Promise<number>;
+  /**
+   * Sums up the keys of slots, behind all commands so far. The first time that takes a walk in steps, which ends with
+   * undefined once the task is over.
+   */
+  sumKeys(task: { readonly ranges: readonly Range[]; readonly isOver: boolean }): Promise<KeySummary | undefined>;
   /** Syncs everything that was executed so far, if there is a log. */
   sync(): Promise<void>;
   /** How long a destination's replicas are waited for. */

@@ -5,7 +5,7 @@
  *   DATA task shard bytes                  +OK         a piece of the shard's tap
  *   SYNC task LIBRARIES                    +OK         the word says that DATA has the function libraries too
  *   ALIVE, DONE task                       +OK
- *   TAKE task epoch least most             +TAKEN epoch    the bounds of the number of keys
+ *   TAKE task epoch count digest           +TAKEN epoch    of the keys (keyspace/key-digests.ts)
  *   OUTCOME task                           +TAKEN epoch
  *   ABORT task reason                      +OK
  *   REQUEST task destination start end …   +OK         to the source: begin this task
@@ -70,7 +70,7 @@ function wordsOf(message: SourceMessage): string[] {
   if (message.kind === 'sync') return ['LIBRARIES'];
   if (message.kind === 'abort') return [message.reason];
   if (message.kind !== 'take') return [];
-  return [message.epoch, ...(message.keys === undefined ? [] : [message.keys.least, message.keys.most])].map(String);
+  return [message.epoch, ...(message.keys === undefined ? [] : [message.keys.count, message.keys.digest])].map(String);
 }
 
 /** Returns undefined for a reply that says nothing about the task. */

@@ -17,6 +17,7 @@ import { findLaggingReplica, type LaggingReplica } from '../../../cluster/migrat
 import { isNodeId, isPrimary } from '../../../cluster/node-info.ts';
 import { myself } from '../../../cluster/state.ts';
 import type { JobView } from '../../../commands/call/moves.ts';
+import { addSummaries, type KeySummary } from '../../../keyspace/key-digests.ts';
 import * as clusterErrors from '../../../protocol/cluster-errors.ts';
 import type { Session } from '../../../door/clients/session.ts';
 import { dropSlots } from '../drop-slots.ts';
@@ -273,9 +274,12 @@ export class SlotMigrations implements JobHost {
     this.#startNext();
   });
 
-  async countKeys(slots: readonly Range[]): Promise<number> {
-    const counts = await carryOut(this.server, () => ({ order: 'count-keys', slots }));
-    return counts.reduce((sum: number, count) => sum + (count as number), 0);
+  async sumKeys(task: Parameters<JobHost['sumKeys']>[0]): Promise<KeySummary | undefined> {
+    while (!task.isOver && !this.#isStopped) {
+      const summaries = await carryOut(this.server, () => ({ order: 'sum-keys', slots: task.ranges }));
+      if (!summaries.includes(undefined)) return addSummaries(summaries as KeySummary[]);
+    }
+    return undefined;
   }
 
   async sync(): Promise<void> {
@@ -378,6 +382,7 @@ export class SlotMigrations implements JobHost {
     clearInterval(this.#timer);
     this.#timer = undefined;
     putOffTopTier(false);
+    void this.insist(() => this.server.order(() => ({ order: 'forget-sums' })));
   }
 
   #startNext(): void {

@@ -1,4 +1,5 @@
 /** A Valkey takes slots without comparing their keys. So a source counts them there, over a second connection. */
+import { otherKeyCount } from '../../../cluster/migration/message.ts';
 import { type Range, slotsOfRanges } from '../../../cluster/migration/ranges.ts';
 import { errorOf, valueOf } from '../../../forward/replies.ts';
 import { encodeRequest } from '../../../protocol/encode-request.ts';
@@ -9,16 +10,14 @@ import { openQuestionLink } from './question-link.ts';
 const countMsMax = 1000;
 
 /**
- * Resolves with the number of keys that a Valkey has in those of the slots in which this node has any. If it does not
- * tell, as to the user that it advises for migrations, that is logged, and the result is undefined.
+ * Resolves with a reason if a Valkey has fewer keys than this node, in those of the slots in which this node has any.
+ * It may have more, which have expired here since the pause. If it does not tell, as to the user that it advises for
+ * migrations, that is logged.
  */
-export async function countValkeyKeys(
-  host: JobHost,
-  peer: Peer,
-  ranges: readonly Range[],
-): Promise<number | undefined> {
+export async function findLackOfKeys(host: JobHost, peer: Peer, ranges: readonly Range[]): Promise<string | undefined> {
   const slots = [...slotsOfRanges(ranges)].filter((slot) => host.cluster.keysInSlot(slot) > 0);
   if (slots.length === 0) return undefined;
+  const ownCount = slots.reduce((sum, slot) => sum + host.cluster.keysInSlot(slot), 0);
   const link = openQuestionLink(host, peer, () => {});
   const timer = setTimeout(() => link.close(), countMsMax);
   const questions = slots.map((slot) => encodeRequest('CLUSTER', 'COUNTKEYSINSLOT', String(slot)));
@@ -26,7 +25,10 @@ export async function countValkeyKeys(
   clearTimeout(timer);
   link.close();
   const failure = Array.isArray(replies) ? replies.map(errorOf).find(Boolean) : 'it does not answer';
-  if (failure === undefined) return (replies as Buffer[]).reduce((sum, reply) => sum + Number(valueOf(reply)), 0);
+  if (failure === undefined) {
+    const count = (replies as Buffer[]).reduce((sum, reply) => sum + Number(valueOf(reply)), 0);
+    return count < ownCount ? otherKeyCount(count, ownCount) : undefined;
+  }
   host.server.logger.warning(`The slots go to ${peer.id} without a comparison of their keys: ${failure}`);
   return undefined;
 }

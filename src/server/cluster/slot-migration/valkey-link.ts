@@ -10,13 +10,13 @@
  *
  * What has become of a grant is read from the destination's list of migrations and from its own line in CLUSTER NODES.
  */
-import { type Answer, otherKeyCount, type SourceMessage } from '../../../cluster/migration/message.ts';
+import type { Answer, SourceMessage } from '../../../cluster/migration/message.ts';
 import { parseRanges, type Range, slotsOfRanges } from '../../../cluster/migration/ranges.ts';
 import { valueOf } from '../../../forward/replies.ts';
 import { encodeRequest } from '../../../protocol/encode-request.ts';
 import { ReceivedStream } from '../../../replication/received-stream.ts';
 import { bounds, TaskLink } from './task-link.ts';
-import { countValkeyKeys } from './valkey-keys.ts';
+import { findLackOfKeys } from './valkey-keys.ts';
 
 const nothing = Buffer.alloc(0);
 /** Marks keys here. Valkey has no such command, and would end the migration with the first one. */
@@ -26,15 +26,14 @@ export class ValkeyLink extends TaskLink {
   /** What has come of each shard's tap, whose pieces may end within a command. */
   readonly #streams = new Map<number, ReceivedStream>();
   #isEstablished = false;
-  /** The slots that are granted, and how many keys the destination must have in them. */
-  #grant: { readonly ranges: readonly Range[]; readonly leastKeys: number } | undefined;
+  #granted: readonly Range[] | undefined;
   /** The destination's answer to RESTORE, if the node's user may not run that there. */
   #restoreRefusal: string | undefined;
 
   /** The destination learns of an abort by the end of the connection. It keeps nothing that it would have to forget when the task is done. */
   send(message: SourceMessage, myId: string, ranges: readonly Range[]): void {
     const { kind } = message;
-    if (kind === 'take') this.#grant = { ranges, leastKeys: message.keys?.least ?? 0 };
+    if (kind === 'take') this.#granted = ranges;
     if (kind === 'establish') this.#establish(myId, ranges);
     else if (kind === 'alive' && this.#isEstablished) this.#say('ACK');
     else if (kind === 'sync') this.#say('SNAPSHOT-EOF');
@@ -87,13 +86,12 @@ export class ValkeyLink extends TaskLink {
 
   /** The destination has applied everything by now. Without the last word it never takes the slots. */
   #grantIfWhole(): void {
-    if (this.#grant === undefined) return;
-    const { ranges, leastKeys } = this.#grant;
-    const decide = this.step((count: number | undefined) => {
-      if (count === undefined || count >= leastKeys) return this.#say('FAILOVER-GRANTED');
-      return this.hooks.onAnswer('take', { kind: 'aborted', reason: otherKeyCount(count, leastKeys) });
+    if (this.#granted === undefined) return;
+    const decide = this.step((reason: string | undefined) => {
+      if (reason === undefined) this.#say('FAILOVER-GRANTED');
+      else this.hooks.onAnswer('take', { kind: 'aborted', reason });
     });
-    countValkeyKeys(this.host, this.peer, ranges).then(decide, this.hooks.onDefect);
+    findLackOfKeys(this.host, this.peer, this.#granted).then(decide, this.hooks.onDefect);
   }
 
   #say(word: string): void {
