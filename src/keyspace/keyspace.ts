@@ -118,7 +118,7 @@ export class Keyspace {
     this.#hash = hash;
     this.#roots = new SlotRoots(arena, shard, shardCount, databaseCount);
     this.sortedSets = this.#kinds.add(ValueType.zset, new SortedSets(arena, hash, limits));
-    this.streams = this.#kinds.add(ValueType.stream, new Streams(arena, limits));
+    this.streams = this.#kinds.add(ValueType.stream, new Streams(arena, limits, () => this.isReplaying));
     this.hashes = this.#kinds.add(ValueType.hash, new Hashes(arena, hash, limits));
     this.kept = this.#kinds.add(ValueType.gcra, new KeptValues(arena));
     this.unlinked = new Unlinked(arena, this.table, this.#kinds, this.#roots, this);

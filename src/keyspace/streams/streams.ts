@@ -51,9 +51,12 @@ export class Streams implements ValueKind {
   readonly #cursor: StreamCursor;
   readonly #nodeCursor: TreeCursor;
   readonly #entry: StreamEntry;
+  readonly #isReplaying: () => boolean;
   readonly #id = new StreamId();
 
-  constructor(arena: Arena, limits: ValueLimits) {
+  /** `isReplaying` is that of the keyspace. */
+  constructor(arena: Arena, limits: ValueLimits, isReplaying = (): boolean => false) {
+    this.#isReplaying = isReplaying;
     this.arena = arena;
     this.#limits = limits;
     this.nodes = new StreamNodes(arena);
@@ -209,7 +212,7 @@ export class Streams implements ValueKind {
    * command asks before its first change.
    */
   assureRoomToRemove(head: number, nodeCount: number): void {
-    if (this.arena.hasRoom(nodeCount * nodeBytesMax)) return;
+    if (this.arena.hasRoom(nodeCount * nodeBytesMax) || this.#isReplaying()) return;
     const bytes = this.#savedBytesOf(head);
     if (bytes > 0 && !this.arena.hasRoom(bytes)) throw new ArenaFullError(bytes);
   }

@@ -3,6 +3,7 @@
  * comes through. A single change is also met by each refusal of an allocation.
  */
 import { expect, test } from 'vitest';
+import { Random } from '../../../../src/base/random.ts';
 import { typeOf, ValueType } from '../../../../src/keyspace/entry.ts';
 import type { Keyspace } from '../../../../src/keyspace/keyspace.ts';
 import { dumpValue } from '../../../../src/persistence/rdb/value-codec.ts';
@@ -96,3 +97,16 @@ test('what only takes away needs no memory', () => {
   expect(bench.dataset()).toEqual([]);
   bench.checkAndFlush();
 });
+
+test.each(['XDEL s 5', 'XDELEX s IDS 1 5', 'XTRIM s MAXLEN 100 ACKED'])(
+  'with compressed nodes, %s may use the last pages only when it is replayed',
+  (command) => {
+    const bench = prepared();
+    const keyspace = bench.keyspaces.find((each) => each.keyCount(0) > 0)!;
+    keyspace.streams.compressSome(keyspace.random(0, new Random(1)), 0);
+    fillUp(bench, 3);
+    expect(bench.run(command)).toBe(oom);
+    keyspace.isReplaying = true;
+    expect(bench.run(command)).toMatch(/^[:*]/);
+  },
+);
