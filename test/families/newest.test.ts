@@ -141,6 +141,7 @@ describe('options of Valkey 9.2', () => {
 
   test('CONFIG INFO tells types and values', async () => {
     const values = ['everysec', 'always', 'no'];
+    expect(await last('CONFIG HELP')).toContain('INFO <pattern>');
     expect(await last('CONFIG INFO appendfsync port slave-read-only nosuch')).toEqual([
       ['name', 'appendfsync', 'type', 'enum', 'flags', [], 'alias', '', 'values', expect.arrayContaining(values)],
       ['name', 'port', 'type', 'numeric', 'flags', [], 'alias', '', 'range', ['0', '65535']],

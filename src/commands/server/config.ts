@@ -18,6 +18,8 @@ export const config = containerRow('config', {
     helpRow('CONFIG', '5.0.0', [
       'GET <pattern>',
       '    Return parameters matching the glob-like <pattern> and their values.',
+      'INFO <pattern>',
+      '    Return the types of the parameters matching <pattern>, and which values they take.',
       'SET <directive> <value>',
       '    Set the configuration <directive> to <value>.',
       'RESETSTAT',
