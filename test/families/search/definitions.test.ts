@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { createWords } from '../../../src/families/search/create-words.ts';
 import { parseCreate } from '../../../src/families/search/definitions/parse.ts';
-import { readDefinitions, writeDefinitions } from '../../../src/families/search/definitions/rdb-codec.ts';
+import { readDefinitions, versionFor, writeDefinitions } from '../../../src/families/search/definitions/rdb-codec.ts';
 import { ModuleReader, ModuleWriter } from '../../../src/persistence/rdb/module-items.ts';
 import { RdbReader } from '../../../src/persistence/rdb/rdb-reader.ts';
 import { RdbWriter } from '../../../src/persistence/rdb/rdb-writer.ts';
@@ -55,7 +55,8 @@ test(`a definition is read from its words and from an RDB file as it was (TEST_S
   const definitions = Array.from({ length: 100 }, (_, i) => parseCreate(commandsOf(`i${i}`)[0]!.slice(1).map((word) => Buffer.from(String(word)).toString('latin1'))));
   const writer = new RdbWriter();
   writeDefinitions(new ModuleWriter(writer), definitions);
-  expect(readDefinitions(new ModuleReader(new RdbReader(writer.view(), 0, writer.length), 24), () => undefined)).toEqual(definitions);
+  const reader = new ModuleReader(new RdbReader(writer.view(), 0, writer.length), versionFor(definitions));
+  expect(readDefinitions(reader, () => undefined)).toEqual(definitions);
   expect(definitions.map((definition) => parseCreate(createWords(definition)))).toEqual(definitions);
 });
 
@@ -76,8 +77,9 @@ function readerOf(items: readonly (string | number)[], version: number): ModuleR
 test.each([[27, [0]], [28, [1, 10_240, 0]], [29, [0, 0, 0]]])('an HNSW field of version %i is read', (version, end) => {
   const hnsw = [16, 0, -1, 16, 2, 1, 0, 0, 4, 0, 0, 12, 100, 20, 0.25, ...end];
   const definitions = readDefinitions(readerOf([2, ...indexOf('a', hnsw), ...indexOf('b', hnsw)], version), () => {});
-  const field = { algorithm: 'HNSW', dimension: 4, m: 12, efConstruction: 100, efRuntime: 20 };
+  const field = { algorithm: 'HNSW', dimension: 4, m: 12, efConstruction: 100, efRuntime: 20, epsilon: 0.25 };
   expect(definitions).toMatchObject(['a', 'b'].map((name) => ({ name, prefixes: [`${name}:`], fields: [field] })));
+  expect(parseCreate(createWords(definitions[0]!)).fields).toMatchObject([field]);
 });
 
 // Each field has its type, flags and place among the sortable ones, and then what its type keeps.

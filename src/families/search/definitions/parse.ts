@@ -212,7 +212,9 @@ function parseVector(outer: Words): Omit<VectorField, 'path' | 'name' | 'flags'>
   };
   const { elementType = missing('TYPE'), dimension = missing('DIM'), metric = missing('DISTANCE_METRIC') } = found;
   if (isVamana && elementType !== 'FLOAT32' && elementType !== 'FLOAT16') throw new SearchError('Not supported data type is given. Expected: FLOAT16, FLOAT32');
-  return { ...usualGraph, ...found, ...compressionOf(compression), epsilon: usualGraph.epsilon, type: 'VECTOR', algorithm, elementType, dimension, metric };
+  const epsilon = (algorithm === 'HNSW' ? found.epsilon : undefined) ?? usualGraph.epsilon;
+  const graph = { ...usualGraph, ...found, ...compressionOf(compression), epsilon };
+  return { ...graph, type: 'VECTOR', algorithm, elementType, dimension, metric };
 }
 
 function compressionOf({ name, trainingThreshold, reducedDimension = 0 }: AskedCompression): Pick<VectorField, 'compression'> {

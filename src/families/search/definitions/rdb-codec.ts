@@ -1,6 +1,7 @@
 /**
- * Definitions as Redis's search module keeps them in RDB files. Version 24 is written, which every Redis 8 reads, or 25 for SVS-VAMANA.
- * Names end with a zero byte. Version 29 differs from 28 only for indexes on disk, which no RDB file holds.
+ * Definitions as Redis's search module keeps them in RDB files. Version 24 is written, which every Redis 8 reads, or
+ * 25 for SVS-VAMANA and for an EPSILON other than the default. Names end with a zero byte. Version 29 differs from 28
+ * only for indexes on disk, which no RDB file holds.
  */
 import { BadFormatError, expectFormat } from '../../../persistence/rdb/bad-format.ts';
 import { ModuleReader, type ModuleWriter } from '../../../persistence/rdb/module-items.ts';
@@ -27,13 +28,16 @@ const languages = (
 /** What Redis writes for the capacity and the block size of vector indexes, and for the timeout of an index without one. */
 const usualCapacity = 1024;
 const noTimeoutMs = -1000n;
-/** The first version that has SVS-VAMANA, and no capacities. */
+/** The first version that has SVS-VAMANA and EPSILON, and no capacities. */
 const vamanaVersion = 25;
 const Coordinates = { spherical: 1, flat: 0 } as const;
 
+function isNewer(field: Field): boolean {
+  return field.type === 'VECTOR' && (field.algorithm === 'SVS-VAMANA' || field.epsilon !== usualGraph.epsilon);
+}
+
 export function versionFor(definitions: readonly IndexDefinition[]): number {
-  const hasVamana = definitions.some(({ fields }) => fields.some((field) => field.type === 'VECTOR' && field.algorithm === 'SVS-VAMANA'));
-  return hasVamana ? vamanaVersion : search.indexes!.versions.written;
+  return definitions.some(({ fields }) => fields.some(isNewer)) ? vamanaVersion : search.indexes!.versions.written;
 }
 
 export function writeDictionaries(writer: ModuleWriter, dictionaries: readonly Dictionary[]): void {
