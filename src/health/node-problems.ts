@@ -31,8 +31,7 @@ function ofDirectory(info: Fields): Finding[] {
     ? 'Writes are rejected. Make sure that dir exists, and set appendonly to no and to yes again.'
     : 'Make sure that dir exists, and send BGSAVE.';
   return [
-    loss !== undefined && problem('directory-missing', isLogged ? 'down' : 'error',
-      `the data is only in memory: ${loss}`, remedy),
+    loss !== undefined && problem('directory-missing', 'error', `the data is only in memory: ${loss}`, remedy),
     newer !== undefined && problem('newer-file-not-loaded', 'warning', `the start has not loaded the newer ${newer}`,
       'The log says how to load it. If it is obsolete, move it away.'),
   ];

@@ -77,16 +77,16 @@ test('a snapshot that was taken over is not called newer after a copy of the dir
 });
 
 test.each([
-  ['yes', '', 'down'],
-  ['no', '3600 1', 'error'],
+  ['yes', ''],
+  ['no', '3600 1'],
 ])(
   'with appendonly %s, a server whose directory is deleted refuses writes, and stops only once it has saved',
-  async (appendonly, save, level) => {
+  async (appendonly, save) => {
     const dir = makeTempDir('deleted');
     const { server, client, facts, problems } = await start(dir, appendonly, save);
     await client.call('SET', 'before', 1);
     rmSync(dir, { recursive: true });
-    await until('it has noticed', async () => (await problems()).includes(`${level} directory-missing`));
+    await until('it has noticed', async () => (await problems()).includes('error directory-missing'));
     expect(reasonToStay(await facts())).toMatch(/^the data is only in memory: .* is gone$/);
     expect(String(await client.callRaw('SET', 'after', 2))).toMatch(/^-MISCONF/);
     expect(String(await client.callRaw('EVAL', "redis.call('SET', 'after', 2)", 0))).toMatch(/^-MISCONF/);
@@ -137,7 +137,7 @@ test('files that were put in place of its own are not written to, and its own ca
   expect(contents()).toEqual(before);
   rmSync(root, { recursive: true });
   for (const value of ['no', 'yes']) expect(await client.call('CONFIG', 'SET', 'appendonly', value)).toBe('OK');
-  expect(await problems()).not.toContain('down directory-missing');
+  expect(await problems()).not.toContain('error directory-missing');
   expect(await client.call('SET', 'b', 2)).toBe('OK');
   await server.kill();
   expect(await (await start(dir, 'yes')).client.call('MGET', 'a', 'b')).toEqual(['1', '2']);
@@ -148,7 +148,7 @@ test('WAITAOF confirms no write while the files are lost', async () => {
   const { client, problems } = await start(dir, 'yes');
   await client.call('SET', 'a', 1);
   rmSync(dir, { recursive: true });
-  await until('it has noticed', async () => (await problems()).includes('down directory-missing'));
+  await until('it has noticed', async () => (await problems()).includes('error directory-missing'));
   expect(await client.call('WAITAOF', 1, 0, 200)).toEqual([0, 0]);
 });
 
