@@ -186,6 +186,15 @@ describe.each(hasRedis() ? ['redis', ...longOnly('tessera')] : ['tessera'])('fro
   });
 });
 
+test("an import by SCAN brings BLESS's marks", async () => {
+  const source = await borrowTessera();
+  await run(await connect(source), ['MSET marked 1 plain 2', 'BLESS SET marked NO-EVICT']);
+  await run(to, ['SELECT 0', 'FLUSHALL']);
+  expect(await runProgram(['import', urlOf(source), urlOf(target), '--scan'])).toMatchObject({ code: 0 });
+  expect(await to.call('BLESS', 'SCAN', 0, 'NO-EVICT', 'COUNT', 100_000)).toEqual(['0', ['marked']]);
+  await source.stop();
+});
+
 describe.runIf(isLong)('what must not pass as a success', () => {
   let source: Server;
 

@@ -42,6 +42,8 @@ export class KeyCopier {
   #reached = new KeySets();
   #exactCopies: ExactCopy[] = [];
   #allowsTransactions: boolean | undefined;
+  /** Whether the source knows BLESS, and lets the user ask for marks. */
+  #tellsMarks: boolean | undefined;
   readonly #streams = new KeySets();
 
   constructor(source: Side, writer: TargetWriter, pace: Pace, databases: ReadonlyMap<number, number>) {
@@ -117,8 +119,13 @@ export class KeyCopier {
 
   async copy(db: number, keys: readonly string[], isExact = false): Promise<void> {
     const [writer, targetDb] = [this.#writer, this.#databases.get(db)!];
+    const question = ['BLESS', 'SCAN', '0', 'NO-EVICT'];
+    this.#tellsMarks ??= await this.#source.tryCall(this.#source.nodes[0]!, db, ...question) !== undefined;
     for (const batch of this.#pace.batchesOf(keys)) {
-      const [times, payloads] = await (isExact ? this.#dumpExactly(db, batch) : this.#dump(db, batch));
+      const [[times, payloads], marks] = await Promise.all([
+        isExact ? this.#dumpExactly(db, batch) : this.#dump(db, batch),
+        this.#tellsMarks ? this.#source.askEach(db, 'BLESS GET', batch) : [],
+      ]);
       const fromMs = this.#timeCommand === 'PTTL' ? Date.now() : 0;
       let bytes = 0;
       for (const [at, key] of batch.entries()) {
@@ -131,6 +138,7 @@ export class KeyCopier {
         }
         if (typeof payload === 'string') writer.command(targetDb, key, ['RESTORE', key, expiresAt, payload, 'REPLACE', 'ABSTTL']);
         else await writer.restoreLong(targetDb, key, expiresAt, payload as SpooledPayload);
+        if (Array.isArray(marks[at]) && marks[at].length > 0) writer.bless(targetDb, key);
         const long = typeof payload === 'string' ? undefined : payload as SpooledPayload;
         if (streamTypes.has(long === undefined ? (payload as string).charCodeAt(0) : (long.pieces().next().value as Buffer)[0]!)) this.#streams.add(db, key);
         bytes += long?.byteLength ?? (payload as string).length;

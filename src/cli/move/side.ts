@@ -210,8 +210,10 @@ export class Side {
 
   /** Sends a command with each key to its node. Resolves with the replies in the order of the keys, errors among them. */
   async askEach(db: number, command: string, keys: readonly string[], options: readonly string[] = []): Promise<Value[]> {
+    const words = command.split(' ');
     const ask = (node: Node, some: readonly string[]): Promise<Value[]> =>
-      this.use(node, db, (link) => link.send(some.map((key) => commandText([command, key, ...options])).join(''), some.length));
+      this.use(node, db, (link) =>
+        link.send(some.map((key) => commandText([...words, key, ...options])).join(''), some.length));
     if (this.nodes.length === 1) return await ask(this.nodes[0]!, keys);
     const replies = Array.from<Value>({ length: keys.length });
     await Promise.all([...Map.groupBy(keys.keys(), (at) => this.nodeOf(keys[at]!))].map(async ([node, places]) => {

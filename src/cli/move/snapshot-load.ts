@@ -100,9 +100,7 @@ async function sendKeys(feed: ReplicaFeed, window: SpoolWindow, file: RdbFile, {
 
 function send(writer: TargetWriter, db: number, { key, expiresAt, payload, isBlessed }: RdbKey, long: LongPayload | undefined): Promise<void> | undefined {
   const name = Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1');
-  const bless = (): void => {
-    if (isBlessed && (expiresAt === 0n || expiresAt > Date.now())) writer.command(db, name, ['BLESS', 'SET', name, 'NO-EVICT']);
-  };
+  const bless = (): void => (isBlessed ? writer.bless(db, name) : undefined);
   if (long !== undefined) return writer.restoreLong(db, name, String(expiresAt), long).then(bless);
   writer.restore(db, { key, expiresAt, payload }, ['REPLACE']);
   bless();

@@ -102,6 +102,11 @@ export class TargetWriter {
     this.#added(lane, text.length);
   }
 
+  /** Exempts a key from eviction, if the target can. */
+  bless(db: number, key: string): void {
+    this.command(db, key, ['BLESS', 'SET', key, 'NO-EVICT']);
+  }
+
   /** `expiresAt` is 0 for none. */
   setString(db: number, { key, keyAt, keyBytes, value, valueAt, valueBytes }: PlacedString, expiresAt: number): void {
     const target = this.#target;
@@ -207,6 +212,9 @@ export class TargetWriter {
     const reply = await this.#target.redirected(words, firstReply);
     if (reply instanceof ErrorReply) {
       if (this.onBusyKey !== undefined && reply.text.startsWith('BUSYKEY')) return this.onBusyKey(words[1]!);
+      // The target may not know marks, and the key may have expired on the way.
+      if (words[0] === 'BLESS' && reply.text.includes('unknown command')) return undefined;
+      if (words[0] === 'BLESS' && reply.text.includes('no such key')) return this.onDoubt?.(db, words);
       if (this.onDoubt === undefined || words[0] === 'RESTORE' || /^(?:OOM|NOPERM|MISCONF) /.test(reply.text)) throw this.refusal(words[1]!, reply);
     }
     return isAmiss(reply) ? this.onDoubt?.(db, words) : undefined;
