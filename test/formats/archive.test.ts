@@ -27,7 +27,9 @@ test.each(cases)('%s is restored and goes on: %s', async (sample, kind) => {
   await server.kill();
 });
 
-test.each([['plain', []], ['flags', ['new-aof', 'promoted', 'forked']]])('what a directory remembers of its archive is read: %s', (kind, flags) => {
+test.each([
+  ['plain', []], ['flags', ['new-aof', 'promoted', 'forked']], ['place', ['new-aof', 'at-5f0c1d9e2b7a4863']],
+])('what a directory remembers of its archive is read: %s', (kind, flags) => {
   expect(readOwnership(join(import.meta.dirname, 'archive-owners', kind))).toEqual({ data: 'whole', terms: ['main-00000002-19fae89b'], flags });
 });
 
