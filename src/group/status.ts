@@ -42,6 +42,8 @@ export interface Settings {
    */
   readonly declared?: Readonly<Record<string, string>> | undefined;
   readonly revision?: number;
+  /** Absent while directives that nobody has set may have the defaults of rc.4. */
+  readonly defaultsVersion?: number;
   /** The fingerprints of passwords that have stopped working (server/settings/logins.ts). */
   readonly retired?: readonly string[] | undefined;
   /** This counts only with its own revision (`cutoffsOf`). */
@@ -87,6 +89,8 @@ export interface Holdings {
   /** The digest of the users and directives in its files, and the memory of its host or container. */
   readonly filesDigest?: string;
   readonly memoryBytes?: number;
+  /** The digests of the items in its files, until it has had a primary. */
+  readonly fileDigests?: Readonly<Record<string, string>> | undefined;
   /** The ids of the changes that its files would make (server/settings/proposals.ts). */
   readonly proposals?: readonly string[];
   /** The age of its process, and the revision of the settings in force there. */
@@ -175,6 +179,14 @@ export function unescaped(text: string): string {
   return text.replaceAll(/%([\da-f]{2})/g, (_, digits: string) => String.fromCharCode(Number.parseInt(digits, 16)));
 }
 
+export function escapedNames(values: ReadonlyMap<string, string>): Record<string, string> {
+  return Object.fromEntries([...values.keys()].toSorted().map((name) => [escaped(name), values.get(name)!]));
+}
+
+export function unescapedNames(values: Readonly<Record<string, string>>): Map<string, string> {
+  return new Map(Object.entries(values).map(([name, value]) => [unescaped(name), value]));
+}
+
 type Check = (value: unknown) => boolean;
 
 const isText: Check = (value) => typeof value === 'string' && /^[!-~]{0,2000}( [!-~]{1,300})*$/.test(value);
@@ -189,6 +201,9 @@ const shaped = <T>(checks: Record<keyof T, Check>): Check => (value) => isObject
 const isTextOrAbsent: Check = (value) => value === undefined || isText(value);
 const isNumberOrAbsent: Check = (value) => value === undefined || isNumber(value);
 const isLine: Check = (value) => typeof value === 'string' && !/[^ -~]/.test(value);
+const isLines: Check = (value) => Array.isArray(value) && value.every(isLine);
+const isDigestsOrAbsent: Check = (value) =>
+  value === undefined || (isObject(value) && isLines(Object.entries(value).flat()));
 
 const isCutoffs = shaped<Cutoffs>({
   revision: isNumber, uptimesMs: (value) => isObject(value) && Object.values(value).every(isNumber),
@@ -196,10 +211,10 @@ const isCutoffs = shaped<Cutoffs>({
 
 const isSettings = shaped<Settings>({
   stamp: (value) => isText(value) && value !== '', key: isText, nextKey: isTextOrAbsent, formerKey: isTextOrAbsent,
-  users: (value) => Array.isArray(value) && value.every(isLine), directives: (value) => isObject(value) && Object.values(value).every(isLine),
-  declared: (value) => value === undefined || (isObject(value) && Object.entries(value).flat().every(isLine)), revision: isNumberOrAbsent,
+  users: isLines, directives: (value) => isObject(value) && Object.values(value).every(isLine),
+  declared: isDigestsOrAbsent, revision: isNumberOrAbsent, defaultsVersion: isNumberOrAbsent,
   cutoffs: (value) => value === undefined || isCutoffs(value),
-  retired: (value) => value === undefined || (Array.isArray(value) && value.every(isLine)),
+  retired: (value) => value === undefined || isLines(value),
 });
 
 const isKept = shaped<Kept>({
@@ -218,7 +233,7 @@ const isStatus = shaped<Status>({
   copyId: isText, isEligible: isFlag, offset: isNumber, hasKeys: isFlag, isFromLog: isFlag, lags: (value) => isObject(value) && Object.values(value).every(isNumber),
   evidence: (value) => value === undefined || isEvidence(value), wantsSettings: isTextOrAbsent, appliedSettings: isTextOrAbsent, omittedSettings: isTextOrAbsent,
   filesDigest: isTextOrAbsent, memoryBytes: isNumberOrAbsent,
-  proposals: (value) => value === undefined || listOf(isText)(value),
+  proposals: (value) => value === undefined || isLines(value), fileDigests: isDigestsOrAbsent,
   uptimeMs: isNumberOrAbsent, appliedRevision: isNumberOrAbsent, slowDiskMs: isNumberOrAbsent,
   slowLinksMs: (value) => value === undefined || (isObject(value) && Object.values(value).every(isNumber)),
   inherited: (value) => value === undefined || isSettings(value),

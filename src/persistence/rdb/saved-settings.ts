@@ -17,6 +17,8 @@ export interface SavedSettings {
   readonly revision: number;
   /** The fingerprints of a group's retired passwords (server/settings/logins.ts). Earlier releases save none. */
   readonly retired?: readonly string[];
+  /** Set in the copy that a former member keeps once it runs alone. */
+  readonly isAlone?: boolean;
 }
 
 /** Returns JSON in ASCII, which reads the same in any encoding. */

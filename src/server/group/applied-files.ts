@@ -21,8 +21,6 @@ export class AppliedFiles {
   digests: Digests;
   /** The JSON of the line `settings`; '' if there is none. */
   settings: string;
-  /** Whether there was no intact file. */
-  readonly isNew: boolean;
   /** Resolves when the last `save` has ended. */
   saved: Promise<void> = Promise.resolve();
   readonly #path: string;
@@ -36,7 +34,6 @@ export class AppliedFiles {
     const version = text === withChecksum(text.slice(0, text.lastIndexOf('checksum '))) ? /^tessera applied (\d+)\n/.exec(text)?.[1] : undefined;
     const saved = new Map(Array.from(text.matchAll(/^(.+) ([\da-f]{64})$/gm), ([, name, digest]) => [unescaped(name!), digest!]));
     this.digests = version === '2' ? saved : updated(present, saved, version === '1' ? secretNames : []);
-    this.isNew = version === undefined;
     this.settings = (version && /^settings (\{.*)$/m.exec(text)?.[1]) ?? '';
   }
 

@@ -6,7 +6,9 @@ import type { Group, GroupView, Handover, LastHeard, Words } from '../../command
 import type { Session } from '../../door/clients/session.ts';
 import { Member } from '../../group/member.ts';
 import type { GroupRoute } from '../../forward/view.ts';
-import { addressOf, type Holdings, type Kept, omitSettings, parseStatus, restoreSettings, type Status } from '../../group/status.ts';
+import {
+  addressOf, escapedNames, type Holdings, type Kept, omitSettings, parseStatus, restoreSettings, type Status,
+} from '../../group/status.ts';
 import * as errors from '../../protocol/group-errors.ts';
 import { timeoutTicks } from '../../replication/in-sync.ts';
 import { slowShare } from '../../replication/laggards.ts';
@@ -142,6 +144,7 @@ export class GroupNode implements Group {
     this.#keeper = new SettingsKeeper(host, {
       member, settings, calls: this.calls, cutoffs: this.cutoffs, group: this,
       isLinked: (name) => this.#links.get(name)?.failure === '',
+      foundingSettings: () => this.files.foundingSettings(this.peers, seat.hasServed),
       onApplied: () => this.#onStep(),
     });
     host.config.onChange(['group-settings'], () => this.#onStep());
@@ -227,7 +230,8 @@ export class GroupNode implements Group {
 
   tell(client: Client, text: string | undefined): string | undefined {
     (client as Session).who.isMember = true;
-    if (text === undefined) return JSON.stringify(omitSettings({ ...this.#member.status(), inherited: undefined }));
+    const hidden = { inherited: undefined, fileDigests: undefined };
+    if (text === undefined) return JSON.stringify(omitSettings({ ...this.#member.status(), ...hidden }));
     const status = parseStatus(text);
     if (status === undefined) return undefined;
     if (this.#timer !== undefined && this.#hear(status) === '' && this.#links.has(status.name)) {
@@ -310,6 +314,7 @@ export class GroupNode implements Group {
       inherited: this.#keeper.inherited,
       uptimeMs: Math.ceil(this.#host.clock.uptimeMs()),
       filesDigest: this.files.digest,
+      fileDigests: this.lastPrimary === undefined ? escapedNames(this.files.digests) : undefined,
       proposals: this.files.proposalIds,
       memoryBytes: hostLimits().memoryBytes,
       lags: sync.primary?.lags() ?? {},
@@ -420,6 +425,8 @@ export class GroupNode implements Group {
     const { id, epoch, inSync: [, ...inSync] } = member.kept!.roster;
     this.handover?.prepareTerm(epoch);
     const saved = this.founding.text;
+    // No key may be evicted by the limit of this member's own files.
+    await this.#keeper.applied();
     // A new group that begins with a backup gets its users and settings too.
     if (saved !== undefined) await this.#parts.backup.restore(saved, false);
     if (member.mayLackWrites && this.#replication.archive?.wantsRestore === true) await this.#replication.archive.healGroup(() => this.#duty === duty);

@@ -14,10 +14,12 @@ import type { Client, Login } from '../../commands/call/client.ts';
 import { ConfigError } from '../../config/config-error.ts';
 import type { Config } from '../../config/config.ts';
 import { groupWideNames } from '../../config/options.ts';
-import { type Cutoffs, cutoffsOf, escaped, type Settings, unescaped } from '../../group/status.ts';
+import {
+  type Cutoffs, cutoffsOf, escaped, escapedNames, type Settings, unescaped, unescapedNames,
+} from '../../group/status.ts';
 import { isOutdated } from '../doors/provisional-logins.ts';
 import {
-  changesTo, defaultPasswords, type Digests, isPasswordRule, itemsOfUsers, namesText, passwordDirectives,
+  changesTo, defaultOf, defaultPasswords, type Digests, isPasswordRule, itemsOfUsers, namesText, passwordDirectives,
 } from '../settings/items.ts';
 import { retiredAfter } from '../settings/logins.ts';
 import { changeItems, runningItems, setDirectives } from '../settings/running-items.ts';
@@ -29,6 +31,12 @@ export interface SettingsHost {
 }
 
 const stampDigits = 16;
+const defaultsVersion = 1;
+/** Those that have changed since rc.4. Stored settings have a value for each directive, also if nobody has set it. */
+const formerDefaults: Settings['directives'] = {
+  'value-compression': 'no', 'value-compression-idle': '300',
+  'search-on-timeout': 'return', 'search-max-prefix-expansions': '200', 'search-min-prefix': '2',
+};
 
 export class GroupSettings {
   /** The stamp of the settings that are in force here; '' while each member has its own. */
@@ -112,12 +120,12 @@ export class GroupSettings {
       .filter(([name, text]) => former === undefined || this.#unshared.get(name) !== text)
       .map(([name, text]) => [name, escaped(byteText(text))] as const);
     const directives = { ...former?.directives, ...Object.fromEntries(shared), ...overrides };
-    const digests = former === undefined ? this.#ownFiles() : this.declared;
-    const declared = digests && Object.fromEntries([...digests.keys()].toSorted().map((name) => [escaped(name), digests.get(name)!]));
+    const digests = former === undefined ? this.declared ?? this.#ownFiles() : this.declared;
+    const declared = digests && escapedNames(digests);
     const formerUsers = itemsOfUsers(former?.users.map(unescaped) ?? []);
     const retired = retiredAfter(this.retired, formerUsers, itemsOfUsers(lines));
     const content = { users, directives, declared, retired, revision: this.revision ?? 0 };
-    if (former === undefined) return { stamp: newStamp(), key: randomHexId(), ...content };
+    if (former === undefined) return { stamp: newStamp(), key: randomHexId(), defaultsVersion, ...content };
     const before = JSON.stringify([former.users, former.directives, former.declared, former.revision]);
     if (JSON.stringify([users, directives, declared, this.revision]) === before) return former;
     const revision = (this.revision ?? 0) + 1;
@@ -147,7 +155,7 @@ export class GroupSettings {
         logger.notice(`The group's settings replace those of this member's configuration: ${namesText(names)}. What has changed in it is applied next`);
       }
     }
-    this.declared = settings?.declared && new Map(Object.entries(settings.declared).map(([name, digest]) => [unescaped(name), digest]));
+    this.declared = settings?.declared && unescapedNames(settings.declared);
     this.revision = settings?.revision;
     this.retired = settings?.retired ?? [];
     this.cutoffs = cutoffsOf(settings);
@@ -180,6 +188,20 @@ export class GroupSettings {
 export function withNextKey({ nextKey, formerKey, ...rest }: Settings): Settings | undefined {
   if (nextKey !== undefined) return { ...rest, stamp: newStamp(), key: nextKey, formerKey: rest.key };
   return formerKey === undefined ? undefined : { ...rest, stamp: newStamp() };
+}
+
+/** Without `declared` it cannot be told yet which values are those of files. */
+export function hasFormerDefaults(settings: Settings): boolean {
+  return settings.defaultsVersion === undefined && settings.declared !== undefined;
+}
+
+/** Replaces the former defaults that no file has named. */
+export function withPresentDefaults(settings: Settings): Settings {
+  const directives = { ...settings.directives };
+  for (const [name, former] of Object.entries(formerDefaults)) {
+    if (directives[name] === former && !(name in settings.declared!)) directives[name] = defaultOf(name, new Map())!;
+  }
+  return { ...settings, stamp: newStamp(), directives, defaultsVersion };
 }
 
 function isOpen({ directives, users }: Settings): boolean {

@@ -22,6 +22,7 @@ import { ConfigError } from '../../config/config-error.ts';
 import type { ConfigValues } from '../../config/options.ts';
 import { secretPaths } from '../../config/secret-files.ts';
 import { errorOf } from '../../forward/replies.ts';
+import { escaped, escapedNames, type Settings } from '../../group/status.ts';
 import * as errors from '../../protocol/group-errors.ts';
 import type { Host } from '../host.ts';
 import { reportOverrides } from '../settings/configured-users.ts';
@@ -30,12 +31,13 @@ import { readFiles } from '../settings/declared-items.ts';
 import {
   consequencesOf, decidedNames, groupDifferences, heldText, ownDifferences, passwordFileDirectives, runsAsDeclared,
 } from '../settings/differences.ts';
+import { firstItems } from '../settings/first-items.ts';
 import {
-  defaultPasswords, differingNames, type Digests, digestsOf, isOpen, isSecret, type Items, namesText,
-  passwordDirectives, updated, withChanges,
+  defaultPasswords, differingNames, type Digests, digestsOf, isDirective, isSecret, type Items, namesText,
+  passwordDirectives, updated, userLinesOf, withChanges,
 } from '../settings/items.ts';
 import { isAboutAccess } from '../settings/logins.ts';
-import { isHarmless, type Proposals, proposalsOf, waitingAmong } from '../settings/proposals.ts';
+import { awaitedOf, lacksMajority, type Proposals, proposalsOf, waitingAmong } from '../settings/proposals.ts';
 import {
   changedSince, type Files, type Resolution, resolveSettings, type State,
 } from '../settings/resolve-settings.ts';
@@ -43,6 +45,7 @@ import { runningItems, runningState, setItems } from '../settings/running-items.
 import { appliedFilePath, AppliedFiles } from './applied-files.ts';
 import type { GroupMembership } from './group-membership.ts';
 import type { SettingsHost } from './group-settings.ts';
+import type { PeerFiles } from './peer-files.ts';
 
 type Surroundings = SettingsHost & Pick<Host, 'disk'>;
 type Membership = Pick<GroupMembership, 'node' | 'settings'>;
@@ -130,6 +133,16 @@ export class MemberFiles implements GroupFiles {
   keepSettings(text: string, areFilesApplied: boolean): void {
     this.#applied.settings = text;
     this.#noteApplied(areFilesApplied ? differingNames(this.digests, this.#applied.digests) : []);
+  }
+
+  /** Returns the settings with which this member begins a new group. */
+  foundingSettings(peers: PeerFiles, hasServed: boolean): Settings {
+    const founder = { files: this.#items, running: this.#state(), hasServed };
+    const { items, declared, dropped } = firstItems(founder, peers.majorityFiles(this.digests, new Map()));
+    this.#warnOf(heldText(new Map(dropped.map((name) => [name, lacksMajority]))));
+    const directives = Object.fromEntries(dropped.filter(isDirective).map((name) => [name, escaped(items.get(name)!)]));
+    const lines = dropped.some(isAboutAccess) ? userLinesOf(items) : undefined;
+    return { ...this.#group.settings.current(undefined, lines, directives), declared: escapedNames(declared) };
   }
 
   /** Takes passwords that have changed in their files. A group gets them at the next look. */
@@ -289,20 +302,6 @@ export class MemberFiles implements GroupFiles {
     return declared === undefined || declared.get(name) !== this.digests.get(name);
   }
 
-  /**
-   * A new group has the files of its first primary, which are one member's too. So what this member's files name
-   * counts as changed, while the group has no keys that could suffer from that, or is open.
-   */
-  #doubtFirstPrimary(): void {
-    const { node, settings: { revision, declared } } = this.#group;
-    if (revision !== 0 || declared === undefined || !this.#applied.isNew) return;
-    const names = [...this.#items.keys()]
-      .filter((name) => this.#applied.digests.get(name) !== declared.get(name) && !isHarmless(name));
-    if (names.length === 0) return;
-    if (!node!.peers.areKeysHeld) this.#noteApplied(names, declared);
-    else if (isOpen(this.#groupItems())) this.#noteApplied(names.filter(isAboutAccess), declared);
-  }
-
   /** Gives an open group the password on which this member insists, once a majority has it. */
   async #closeOpenGroup(): Promise<string | undefined> {
     if (!this.#hasPrimary() || !this.#group.settings.lacksPassword) return undefined;
@@ -317,13 +316,15 @@ export class MemberFiles implements GroupFiles {
     const { node, settings: { declared } } = this.#group;
     if (!this.#hasPrimary()) return undefined;
     if (this.#record === undefined) this.#noteApplied([]);
-    this.#doubtFirstPrimary();
     const own = changedSince(this.#applied.digests, this.digests, this.#reading.files);
     const allAgree = (own.length > 0 || node!.peers.isLeading) && node!.peers.allHaveFiles(this.digest);
-    const agreed = declared !== undefined && allAgree ? changedSince(declared, this.digests, this.#reading.files) : [];
+    const agreed = declared !== undefined && allAgree
+      ? changedSince(declared, this.digests, this.#reading.files)
+      : awaitedOf(this.digests, declared);
     const unanimous = allAgree ? own : [];
     const due = [...new Set([...own, ...agreed])];
-    const waiting = allAgree ? [] : this.#waitingAmong(due.filter((name) => this.#isNew(name)));
+    const proposed = due.filter((name) => this.#isNew(name) && !agreed.includes(name));
+    const waiting = allAgree ? [] : this.#waitingAmong(proposed);
     const names = this.#fittingAmong(this.#safeAmong(due, waiting, unanimous), agreed);
     if (declared === undefined) {
       // Stored settings without that record predate such users, so these are new.
@@ -342,7 +343,7 @@ export class MemberFiles implements GroupFiles {
 
   /** Leaves out the changes that are held back, and logs them once. */
   #safeAmong(names: string[], waiting: readonly string[], unanimous: readonly string[]): string[] {
-    const held = new Map(waiting.map((name) => [name, "no majority of the members' files has it"]));
+    const held = new Map(waiting.map((name) => [name, lacksMajority]));
     const rest = names.filter((name) => !held.has(name));
     if (rest.length > 0) {
       const declaration = this.#declaration('changed', rest, unanimous);
@@ -350,11 +351,14 @@ export class MemberFiles implements GroupFiles {
       for (const [name, reason] of outcome.held) held.set(name, reason);
     }
     const text = heldText(held);
-    if (text !== undefined && text !== this.#heldText) {
-      this.#host.logger.warning(`${text}. Correct this member's files, or run "tessera group apply" if they are right`);
-    }
+    if (text !== this.#heldText) this.#warnOf(text);
     this.#heldText = text;
     return names.filter((name) => !held.has(name));
+  }
+
+  #warnOf(heldBack: string | undefined): void {
+    const advice = `Correct this member's files, or run "tessera group apply" if they are right`;
+    if (heldBack !== undefined) this.#host.logger.warning(`${heldBack}. ${advice}`);
   }
 
   /** Leaves out a maxmemory for which other members may have no room yet. */

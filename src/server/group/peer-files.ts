@@ -1,6 +1,8 @@
 /** Reads from the other members' statuses what member-files.ts has to know of them. */
 import type { Member } from '../../group/member.ts';
-import { majorityOf, type Status } from '../../group/status.ts';
+import { majorityOf, type Status, unescapedNames } from '../../group/status.ts';
+import { type Digests, namesIn } from '../settings/items.ts';
+import type { Majority } from '../settings/proposals.ts';
 
 /** Hosts of one size report slightly different amounts of memory. */
 const sameMemoryShare = 0.98;
@@ -38,10 +40,21 @@ export class PeerFiles {
     return new Set(votes.keys().filter((id) => votes.get(id)!.length >= needed));
   }
 
-  /** Whether any member is known to have keys. */
-  get areKeysHeld(): boolean {
+  /** Compares the members' files, also in the items of `former`. A witness whose file lacks an item abstains. */
+  majorityFiles(digests: Digests, former: Digests): Majority {
     const own = this.#member.status();
-    return [own, ...this.#others(own)].some((status) => status?.hasKeys === true);
+    const files = [own, ...this.#others(own)].flatMap((status) => {
+      const isSame = status?.filesDigest === own.filesDigest;
+      const told = isSame ? digests : status?.fileDigests && unescapedNames(status.fileDigests);
+      return told === undefined ? [] : [{ told, isWitness: status!.copyId === '' }];
+    });
+    const { members } = this.#member;
+    return new Map(namesIn(former, ...files.map(({ told }) => told)).flatMap((name) => {
+      const voters = files.filter(({ told, isWitness }) => told.has(name) || !isWitness);
+      const needed = Math.min(majorityOf(members), files.length === members.length ? voters.length : Infinity);
+      const votes = [...Map.groupBy(voters, ({ told }) => told.get(name))];
+      return votes.filter(([, { length }]) => length >= needed).map(([digest]) => [name, digest]);
+    }));
   }
 
   #others(own: Status): (Status | undefined)[] {

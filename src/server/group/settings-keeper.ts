@@ -9,7 +9,7 @@ import type { Role, Settings, Status } from '../../group/status.ts';
 import * as errors from '../../protocol/group-errors.ts';
 import { waitMsMaxOf } from '../doors/forwarding.ts';
 import type { Host } from '../host.ts';
-import { type GroupSettings, withNextKey } from './group-settings.ts';
+import { type GroupSettings, hasFormerDefaults, withNextKey, withPresentDefaults } from './group-settings.ts';
 import type { LoginCutoffs } from './login-cutoffs.ts';
 import type { MemberCalls } from './member-calls.ts';
 
@@ -23,6 +23,8 @@ export interface KeeperParts {
   readonly group: Pick<Group, 'view'>;
   /** Whether the link to another member works, as far as is known. */
   readonly isLinked: (name: string) => boolean;
+  /** Returns the settings that the members' files give a new group. */
+  readonly foundingSettings: () => Settings;
   /** Called when other settings are in force. */
   readonly onApplied: () => void;
 }
@@ -71,7 +73,8 @@ export class SettingsKeeper {
     const ownRevision = settings.revision ?? (member.status().hasKeys ? Infinity : -1);
     const newer = this.#others().flatMap((status) => status?.inherited ?? [])
       .filter(({ revision = 0 }) => revision > ownRevision);
-    return newer.toSorted((one, other) => other.revision! - one.revision!)[0] ?? settings.current();
+    const newest = newer.toSorted((one, other) => other.revision! - one.revision!)[0];
+    return newest ?? (settings.revision === undefined ? this.#parts.foundingSettings() : settings.current());
   }
 
   /** Called after each step of the member. */
@@ -171,7 +174,10 @@ export class SettingsKeeper {
     }
   }
 
-  /** Returns what the primary has to store by itself: to begin or end sharing, as the members' directives ask, or to go on with a new key. */
+  /**
+   * Returns what the primary has to store by itself: to begin or end sharing, as the members' directives ask, to go on
+   * with a new key, or to take up new defaults.
+   */
   #dueChange(): (() => { readonly settings: Settings | undefined }) | undefined {
     const { member, settings } = this.#parts;
     if (member.role !== 'leading') return undefined;
@@ -180,7 +186,19 @@ export class SettingsKeeper {
     if (stored === undefined) return wishes.includes('yes') && wishes.every((wish) => wish === 'auto' || wish === 'yes') ? () => this.#begin() : undefined;
     if (wishes.every((wish) => wish === 'no')) return () => ({ settings: undefined });
     const isEverywhere = settings.applied === stored.stamp && this.#others().every((status) => status?.appliedSettings === stored.stamp);
-    return isEverywhere && (stored.nextKey ?? stored.formerKey) !== undefined ? () => ({ settings: withNextKey(stored) }) : undefined;
+    if (!isEverywhere) return undefined;
+    if ((stored.nextKey ?? stored.formerKey) !== undefined) return () => ({ settings: withNextKey(stored) });
+    // rc.4 tells no proposals.
+    const areAllUpgraded = this.#others().every((status) => status?.proposals !== undefined);
+    return areAllUpgraded && hasFormerDefaults(stored) ? () => this.#takeDefaults(stored) : undefined;
+  }
+
+  #takeDefaults(stored: Settings): { readonly settings: Settings } {
+    const settings = withPresentDefaults(stored);
+    const { directives } = stored;
+    const names = Object.keys(directives).filter((name) => directives[name] !== settings.directives[name]);
+    if (names.length > 0) this.#host.logger.notice(`The group takes this release's defaults of ${names.join(', ')}`);
+    return { settings };
   }
 
   #begin(): { readonly settings: Settings } {

@@ -1,6 +1,9 @@
 /**
  * One member's files may have a mistake. So their change of a user, a role or a directive is only a proposal, until
  * the files of a majority have the same. Directives that the option table calls harmless are the exception.
+ *
+ * A group that begins, or restores itself, compares the members' files before it serves. It leaves out what only its
+ * primary has, and notes what only the others have as awaited, so that they bring it at once.
  */
 import { crypto } from '../../base/lazy-modules.ts';
 import { findOption } from '../../config/options.ts';
@@ -10,9 +13,15 @@ import { userItemOf } from './logins.ts';
 import { needsOf } from './resolve-settings.ts';
 
 const idDigits = 16;
+const awaitedMark = 'awaited ';
 
 /** Maps the name of each item to an id that is the same on all members whose files agree on it. */
 export type Proposals = ReadonlyMap<string, string>;
+
+/** The digest that the files of a majority have for an item; undefined if they lack it. Disputed items are absent. */
+export type Majority = ReadonlyMap<string, string | undefined>;
+
+export const lacksMajority = "no majority of the members' files has it";
 
 export function isHarmless(name: string): boolean {
   return findOption(name)?.option.isHarmless === true;
@@ -29,6 +38,22 @@ export function proposalsOf(files: Items, running: Items, declared: Digests): Pr
 export function waitingAmong(due: readonly string[], lone: readonly string[], files: Items): string[] {
   const units = new Set(lone.map(unitOf));
   return due.filter((name) => [name, ...needsOf(unitOf(name), files)].some((each) => units.has(unitOf(each))));
+}
+
+/** Returns those of the items in which a member's files, with these `digests`, are not the majority's. */
+export function loneAmong(names: readonly string[], digests: Digests, majority: Majority): string[] {
+  return names.filter((name) => !isHarmless(name) && (!majority.has(name) || majority.get(name) !== digests.get(name)));
+}
+
+/** Notes in a group's record of files where the majority has something else. */
+export function withAwaited(declared: Digests, majority: Majority): Digests {
+  const awaited = [...majority].filter(([name, digest]) => digest !== undefined && digest !== declared.get(name));
+  return new Map([...declared, ...awaited.map(([name, digest]) => [name, awaitedMark + digest] as const)]);
+}
+
+/** Returns the items that the group awaits of files with these `digests`. */
+export function awaitedOf(digests: Digests, declared: Digests | undefined): string[] {
+  return [...digests.keys()].filter((name) => declared?.get(name) === awaitedMark + digests.get(name));
 }
 
 function unitOf(name: string): string {

@@ -1,10 +1,12 @@
 /** Decides which saved users and settings come back with the data, beside what the server's own files declare. */
 import type { SavedSettings } from '../../persistence/rdb/saved-settings.ts';
+import { runsAsDeclared } from './differences.ts';
 import {
-  changesTo, defaultOf, defaultPasswords, defaultRules, digestsOf, isDirective, type Items, itemsOfUsers, loginItems,
-  passwordDirectives, updated, withChanges,
+  changesTo, defaultOf, defaultPasswords, defaultRules, type Digests, digestsOf, isDirective, type Items, itemsOfUsers,
+  loginItems, passwordDirectives, updated, withChanges,
 } from './items.ts';
 import { exposureOf, isAboutAccess } from './logins.ts';
+import { lacksMajority, loneAmong, type Majority, waitingAmong, withAwaited } from './proposals.ts';
 import { changedSince, type Files, type Resolution, resolveSettings, type State } from './resolve-settings.ts';
 
 export interface Restore {
@@ -13,15 +15,28 @@ export interface Restore {
   readonly running: State;
   /** Whether the data is the deployment's own, so that what its files no longer name has been removed from them. */
   readonly isOwn: boolean;
+  /** Undefined on a server that has run alone before, whose files need nobody's agreement. */
+  readonly majority: Majority | undefined;
 }
 
-/** A group gets what was saved, and on top of it what has changed in its files since. Another deployment keeps its default user. */
-export function restoredInGroup({ saved, files, running, isOwn }: Restore): Resolution {
+export interface Restored extends Pick<Resolution, 'items' | 'held'> {
+  /** What has been taken from files. */
+  readonly declared: Digests;
+}
+
+/**
+ * A group gets what was saved, and on top of it what has changed in the files of a majority since. Another deployment
+ * keeps its default user.
+ */
+export function restoredInGroup({ saved, files, running, isOwn, majority }: Restore): Restored {
   const { declared } = resolveSettings({ files });
-  const changed = changedSince(new Map(Object.entries(saved.declared)), digestsOf(declared), files);
+  const [former, digests] = [new Map(Object.entries(saved.declared)), digestsOf(declared)];
+  const changed = changedSince(former, digests, files);
   const items = savedItems(saved, running.items);
   const hasLogin = isOwn && items.has(defaultRules);
-  const due = changed.filter((name) => (isOwn || declared.has(name)) && (hasLogin || !loginItems.includes(name)));
+  const wanted = changed.filter((name) => (isOwn || declared.has(name)) && (hasLogin || !loginItems.includes(name)));
+  const lone = majority === undefined ? [] : waitingAmong(wanted, loneAmong(wanted, digests, majority), declared);
+  const due = wanted.filter((name) => !lone.includes(name));
   const passwordItems = [...passwordDirectives, defaultPasswords];
   const hashes = items.get(defaultPasswords);
   const hashesOfFiles = withChanges(running.items, changesTo(declared, passwordItems)).get(defaultPasswords);
@@ -33,11 +48,17 @@ export function restoredInGroup({ saved, files, running, isOwn }: Restore): Reso
   if (exposureOf(running.items, current.items, running.hasCertificateLogins) === 'nobody') {
     due.push(...[...declared.keys()].filter(isAboutAccess));
   }
-  return resolveSettings({ files, current, due, isRequested: !isOwn });
+  const resolution = resolveSettings({ files, current, due, isRequested: !isOwn });
+  const waiting = lone.filter((name) => !runsAsDeclared(name, declared, resolution.items));
+  return {
+    items: resolution.items,
+    held: new Map([...waiting.map((name) => [name, lacksMajority] as const), ...resolution.held]),
+    declared: withAwaited(updated(digests, former, waiting), majority ?? new Map()),
+  };
 }
 
 /** Any other server goes by its files at each start, so it only gets the users and roles that those do not name. */
-export function restoredOnServer({ saved, files, isOwn }: Omit<Restore, 'running'>): Items {
+export function restoredOnServer({ saved, files, isOwn }: Omit<Restore, 'running' | 'majority'>): Items {
   const { declared } = resolveSettings({ files });
   const isRemoved = (name: string): boolean => isOwn && name in saved.declared && !name.startsWith('role ');
   const isRestored = (name: string): boolean => !loginItems.includes(name) && !declared.has(name) && !isRemoved(name);

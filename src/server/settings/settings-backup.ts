@@ -6,10 +6,11 @@ import type { GroupMembership } from '../group/group-membership.ts';
 import type { SettingsHost } from '../group/group-settings.ts';
 import { heldText } from './differences.ts';
 import {
-  type Changes, changesTo, defaultOf, defaultRules, differingNames, digestsOf, isDirective, isSecret, type Items,
-  itemsOfUsers, namesIn, namesText,
+  type Changes, changesTo, defaultOf, defaultRules, differingNames, type Digests, digestsOf, isDirective, isSecret,
+  type Items, itemsOfUsers, namesIn, namesText,
 } from './items.ts';
 import { retiredAfter } from './logins.ts';
+import type { Majority } from './proposals.ts';
 import { restoredInGroup, restoredOnServer } from './restored-items.ts';
 import { changeItems, runningItems, runningState } from './running-items.ts';
 
@@ -54,14 +55,15 @@ export class SettingsBackup {
       // A group that has lost only its data has newer settings than its archive.
       const { revision = Infinity } = settings;
       if (revision > 0 && !(isOwn && saved.revision > revision)) return;
-      await this.#restoreWhole(saved, isOwn);
-      settings.declared = digests;
+      const majority = node.peers.majorityFiles(digests, new Map(Object.entries(saved.declared)));
+      settings.declared = await this.#restoreWhole(saved, isOwn, majority);
     });
   }
 
   /**
    * Called at a start without a roster. A former member goes on with the settings that it last had from its group, so
-   * that the recovery from a lost majority neither opens it nor brings old passwords back.
+   * that the recovery from a lost majority neither opens it, nor brings old passwords back, nor lets its files decide
+   * alone. What has changed in those waits for the majority of its new group, if it has one.
    */
   async inherit(): Promise<void> {
     const { config: { values }, logger } = this.#host;
@@ -69,11 +71,14 @@ export class SettingsBackup {
     const saved = parseSavedSettings(record?.settings);
     if (record === undefined || saved === undefined) return;
     const configured = runningItems(this.#host);
-    await this.#restoreWhole({ ...saved, declared: Object.fromEntries(record.digests) }, true);
+    const majority = saved.isAlone === true ? undefined : new Map();
+    const inherited = { ...saved, declared: Object.fromEntries(record.digests) };
+    const declared = await this.#restoreWhole(inherited, true, majority);
     const names = differingNames(configured, runningItems(this.#host));
-    const isAlone = values.group.length === 0 || values['group-settings'] === 'no';
+    const isAlone = values.group.length <= 1 || values['group-settings'] === 'no';
     this.#isHeir = names.length > 0 && isAlone;
     if (isAlone) this.keepCopy();
+    else this.#group.settings.declared = declared;
     if (names.length === 0) return;
     logger.warning(`The settings of this server's former group override its files: ${namesText(names)}. ` +
       `They are kept in ${appliedFilePath(values)}`);
@@ -84,7 +89,8 @@ export class SettingsBackup {
     const { files, settings } = this.#group;
     const isShared = settings.applied !== '';
     this.#isHeir &&= !isShared;
-    const text = isShared || this.#isHeir ? savedSettingsText({ ...this.#whole(), declared: {} }) : '';
+    const rest = { declared: {}, ...(this.#isHeir && { isAlone: true }) };
+    const text = isShared || this.#isHeir ? savedSettingsText({ ...this.#whole(), ...rest }) : '';
     files.keepSettings(text, this.#isHeir);
   }
 
@@ -92,14 +98,16 @@ export class SettingsBackup {
     if (this.#isHeir) this.keepCopy();
   }
 
-  async #restoreWhole(saved: SavedSettings, isOwn: boolean): Promise<void> {
+  /** Resolves with what has been taken from files. */
+  async #restoreWhole(saved: SavedSettings, isOwn: boolean, majority: Majority | undefined): Promise<Digests> {
     const { files, settings } = this.#group;
     const running = runningState(this.#host);
-    const { items, held } = restoredInGroup({ saved, files: files.counted, running, isOwn });
+    const { items, held, declared } = restoredInGroup({ saved, files: files.counted, running, isOwn, majority });
     if (held.size > 0) this.#host.logger.warning(`The files differ from the saved settings. ${heldText(held)}`);
     await this.#change(changesTo(items, namesIn(items, running.items)));
     settings.revision = saved.revision;
     if (isOwn) settings.retired = retiredAfter(saved.retired ?? [], itemsOfUsers(saved.users), items);
+    return declared;
   }
 
   #current(): SavedSettings {

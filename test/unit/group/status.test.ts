@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { areStrangers, type Roster } from '../../../src/group/status.ts';
+import { areStrangers, parseStatus, type Roster } from '../../../src/group/status.ts';
 
 const roster = (epoch: number, more: Partial<Roster> = {}): Roster =>
   ({ origin: 'a:1', epoch, version: 1, primary: 'a:1', members: ['a:1'], witnesses: [], inSync: [], ...more });
@@ -14,4 +14,13 @@ it.each<[string, Roster, boolean]>([
   ['one of another list', roster(3, { origin: 'b:1' }), true],
 ])('tells whether a roster is of another group: %s', (_, other, isOther) => {
   expect([areStrangers(own, other), areStrangers(other, own)]).toEqual([isOther, isOther]);
+});
+
+it('hears a member whose files propose hundreds of changes', () => {
+  const status = {
+    name: 'a:1', run: '1', serial: 1, list: ['a:1'], role: 'follower', hearsPrimary: true, successor: '', copyId: '',
+    isEligible: true, offset: 0, hasKeys: false, isFromLog: false, lags: {},
+    proposals: Array.from({ length: 500 }, (_, i) => String(i)),
+  };
+  expect(parseStatus(JSON.stringify(status))).toEqual(status);
 });

@@ -7,7 +7,7 @@ import { findOption, groupWideNames } from '../../../src/config/options.ts';
 import { digestsOf, hashesOf } from '../../../src/server/settings/items.ts';
 import { halfOf } from '../../support/long-run.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
-import { PlayedSettings, serverWith } from './played-settings.ts';
+import { mistakes, PlayedSettings, right, serverWith } from './played-settings.ts';
 
 const anybody = undefined as never;
 
@@ -176,12 +176,6 @@ test('an empty aclfile deletes no user, and holds up no rotation', async () => {
   expect([group.accepts('app', 'pw'), group.accepts('default', 'old', 'new')]).toEqual([['pw'], ['new']]);
 });
 
-test('a new group whose first primary has an empty aclfile gets the users of the other members', async () => {
-  const group = new PlayedSettings();
-  for (const i of [0, 1, 2]) await group.start(i, `aclfile ${fileWith(i === 0 ? '' : 'user default on >pw')}`);
-  expect(group.accepts('default', 'pw', 'any')).toEqual(['pw']);
-});
-
 test('the primary refuses a lockout that a member with older settings sends', async () => {
   const group = await PlayedSettings.with('user default off\nuser admin on >pw');
   const names = ['user admin', 'passwords admin'];
@@ -201,18 +195,7 @@ test("an upgrade keeps the password of an aclfile's line that a password file no
     .toEqual([['lined'], ['apply passwords default']]);
 });
 
-const right = 'maxmemory 4gb\nrequirepass pw\nrole r +get\nuser app on >pw role=r';
-
-test.each(halfOf([
-  right.replace('4gb', '4mb'), right.replace('4gb', '40gb'), right.replace('maxmemory 4gb', ''),
-  right.replace('pass pw', 'pass typo'), right.replace('>pw', '>typo'), right.replace('on >', 'off >'),
-  right.replace('+get', '+@all'), right.replace(/user app.*/, ''), `${right}\nuser guest on >guest +@all`,
-  ...[
-    'maxmemory-policy allkeys-lru', 'database-maxmemory 0 1mb allkeys-lru', 'archive-retention 1h', 'timeout 1',
-    'ts-retention-policy 1', 'min-sync-replicas 3', 'commands-per-second-per-user 1', 'group-name other',
-    'requirepass-second guest',
-  ].map((line) => `${right}\n${line}`),
-]))('%j waits while one member has it, and takes effect with a second', async (changed) => {
+test.each(halfOf(mistakes))('%j waits while one member has it, and takes effect with a second', async (changed) => {
   const group = await PlayedSettings.with(right);
   const { users, directives } = group.stored!;
   const { warnings } = await group.start(1, changed);
@@ -319,13 +302,6 @@ test("a primary that cannot take a directive of the group does not hand its own 
   await group.members[0]!.settings.apply(group.stored);
   await group.set({ maxmemory: '400' });
   expect(group.stored.directives).toMatchObject({ maxmemory: '400', timeout: 'of a later release' });
-});
-
-test.each([[false, '400'], [true, '4']])("a majority corrects a new group's first primary (keys: %s)", async (hasKeys, limit) => {
-  const group = new PlayedSettings();
-  await group.start(0, 'maxmemory 4\ntimeout 5', undefined, { hasKeys });
-  for (const i of [1, 2]) await group.start(i, 'maxmemory 400');
-  expect([group.get('maxmemory'), group.get('timeout')]).toEqual([limit, '5']);
 });
 
 test.each(['', 'user app on >pw', 'user default on nopass ~* &* +@all'])('the aclfile %j leaves requirepass in force', (text) => {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileChangesEnded } from '../../../src/base/durable-file.ts';
 import { Config } from '../../../src/config/config.ts';
 import type { Session } from '../../../src/door/clients/session.ts';
-import type { Settings, Status } from '../../../src/group/status.ts';
+import { escapedNames, type Settings, type Status } from '../../../src/group/status.ts';
 import { Guard } from '../../../src/server/doors/guard.ts';
 import type { GroupNode } from '../../../src/server/group/group-node.ts';
 import { GroupMembership } from '../../../src/server/group/group-membership.ts';
@@ -52,6 +52,16 @@ export class PlayedSettings {
     return group;
   }
 
+  /** Begins a group whose members are all there. The first one is its primary. */
+  static async of(servers: readonly PlayedServer[], hasServed = false) {
+    const group = new PlayedSettings();
+    const { files, settings } = servers[0]!;
+    group.members.push(...servers);
+    group.stored = settings.revision === undefined ? files.foundingSettings(group.#peersOf(0), hasServed) : undefined;
+    for (const [i, server] of servers.entries()) await group.join(i, server);
+    return group;
+  }
+
   async roll(text: string, dirOf?: () => string) {
     for (const i of [0, 1, 2]) await this.start(i, text, dirOf?.());
   }
@@ -76,9 +86,7 @@ export class PlayedSettings {
       key: 'key', view: () => ({ primary: {} }),
       changeSettings: (_by: unknown, _words: unknown, execute: () => Promise<void>) => this.#change(i, execute),
       changeBeforeServing: (execute: () => Promise<void>) => this.#change(i, execute).then(() => true),
-      peers: new PeerFiles({
-        members: ['0', '1', '2'], status: () => this.#statusOf(i)!, statusOf: (name) => this.#statusOf(Number(name)),
-      }),
+      peers: this.#peersOf(i),
     } as unknown as GroupNode;
   }
 
@@ -114,11 +122,32 @@ export class PlayedSettings {
     }
   }
 
+  #peersOf(i: number) {
+    return new PeerFiles({
+      members: ['0', '1', '2'], status: () => this.#statusOf(i)!, statusOf: (name) => this.#statusOf(Number(name)),
+    });
+  }
+
   #statusOf(i: number) {
     const member = this.members[i];
     return member === undefined || this.stopped.has(member) ? undefined : {
       name: String(i), role: i === 0 ? 'leading' : 'follower', copyId: 'copy', memoryBytes: 100, filesDigest: member.files.digest,
-      appliedSettings: member.settings.applied, proposals: member.files.proposalIds, ...member.told,
+      appliedSettings: member.settings.applied, proposals: member.files.proposalIds,
+      fileDigests: escapedNames(member.files.digests), ...member.told,
     } as Status;
   }
 }
+
+export const right = 'maxmemory 4gb\nrequirepass pw\nrole r +get\nuser app on >pw role=r';
+
+/** The file `right` with one mistake each. */
+export const mistakes = [
+  right.replace('4gb', '4mb'), right.replace('4gb', '40gb'), right.replace('maxmemory 4gb', ''),
+  right.replace('pass pw', 'pass typo'), right.replace('>pw', '>typo'), right.replace('on >', 'off >'),
+  right.replace('+get', '+@all'), right.replace(/user app.*/, ''), `${right}\nuser guest on >guest +@all`,
+  ...[
+    'maxmemory-policy allkeys-lru', 'database-maxmemory 0 1mb allkeys-lru', 'archive-retention 1h', 'timeout 1',
+    'ts-retention-policy 1', 'min-sync-replicas 3', 'commands-per-second-per-user 1', 'group-name other',
+    'requirepass-second guest',
+  ].map((line) => `${right}\n${line}`),
+];
