@@ -86,7 +86,8 @@ export async function refuseNewerLogs(files: LoadedFiles): Promise<void> {
  */
 export async function moveOutdatedLogs(logger: Logger, files: LoadedFiles): Promise<boolean> {
   const { root, appendFilename, dumpPath } = files;
-  const logs = findLogs(files);
+  // Empty files would be loaded in place of the snapshot too.
+  const logs = findLogs(files, 0);
   if (dumpPath === undefined || logs === undefined || notedVerdict(root, dumpPath) === 'covered') return false;
   if (areSaved(root, dumpPath) || (await areNewer(logs, files))) return false;
   const { firstMs } = dumpTimes(dumpPath);
@@ -104,9 +105,9 @@ export async function moveOutdatedLogs(logger: Logger, files: LoadedFiles): Prom
   return true;
 }
 
-function findLogs({ root, appendFilename }: LoadedFiles): FoundLogs | undefined {
+function findLogs({ root, appendFilename }: LoadedFiles, bytesMin = 1): FoundLogs | undefined {
   const paths = [`${dirname(root)}/${appendFilename}`, ...logsIn(root)].filter((path) => existsSync(path));
-  const logs = paths.map((path) => ({ path, stats: statSync(path) })).filter(({ stats }) => stats.size > 0);
+  const logs = paths.map((path) => ({ path, stats: statSync(path) })).filter(({ stats }) => stats.size >= bytesMin);
   const last = logs.toSorted((one, other) => one.stats.mtimeMs - other.stats.mtimeMs).at(-1);
   if (last === undefined) return undefined;
   const foreignSizes = existsSync(`${root}/${layoutName}`) ? '' : sizesOf(paths, dirname(root));

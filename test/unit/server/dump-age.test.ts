@@ -20,12 +20,12 @@ class Directory {
   readonly warnings: string[] = [];
   readonly #logger = { notice: () => {}, warning: (text: string) => this.warnings.push(text) } as unknown as Logger;
 
-  constructor(writer: 'tessera' | 'redis', dumpDay: number) {
+  constructor(writer: 'tessera' | 'redis', dumpDay: number, contents = 'commands') {
     const folder = writer === 'redis' ? this.root : join(this.root, 'gen-1/shard-0');
     this.logs = ['base', 'incr'].map((kind) => join(folder, `appendonly.aof.1.${kind}.aof`));
     for (const [index, path] of this.logs.entries()) {
       mkdirSync(dirname(path), { recursive: true });
-      writeFileSync(path, 'commands');
+      writeFileSync(path, contents);
       setDay(path, 2 + 2 * index);
     }
     if (writer === 'tessera') writeFileSync(join(this.root, 'tessera.layout'), '');
@@ -122,6 +122,12 @@ describe('a member whose AOF is on by default', () => {
     expect(globSync('appendonlydir*', { cwd: files.dir })).toEqual([
       day > 4 ? `appendonlydir.outdated-${secondOf(day)}` : 'appendonlydir',
     ]);
+  });
+
+  test.each([3, 5])('moves empty files away only if a snapshot of day %d is newer', async (day) => {
+    const files = new Directory('tessera', day, '');
+    await noteWrittenMs(files.root, secondOf(4) * 1000);
+    expect(await files.moveOutdated()).toBe(day > 4);
   });
 
   test('keeps its files after a crash, and does not guess if that came before the note of a snapshot', async () => {
