@@ -4,18 +4,18 @@
  * to pile up. So whoever moves it looks at some keys, and goes on for as long as that pays:
  *
  * - A worker takes a turn every few seconds, for the values that have been idle for value-compression-idle.
- * - A thread that has made a large shard grow compresses newer values too. So a load, or a rewrite of all keys, needs
- *   little more memory than its result. It leaves those that were needed again soon after that happened to them.
+ * - A thread that makes a shard grow beyond a margin above its settled size compresses newer values too. So a load, or
+ *   a rewrite of all keys, needs little more memory than its result. It leaves those that have been needed again.
  *
- *   root words 192 to 211, as float64    State
+ *   root words 192 to 213, as float64    State
  */
-import { plainMarginBytes } from '../base/capacities.ts';
+import { burstMarginBytes, plainMarginBytes } from '../base/capacities.ts';
 import { endlessStep, type Step } from '../base/step.ts';
 import { type Control, Setting } from '../channel/control.ts';
-import { isInUse } from '../commands/call/clock-after-use.ts';
+import { clocksReads, isInUse, repeatFactor } from '../commands/call/clock-after-use.ts';
 import { prefixFor } from '../keyspace/common-prefix.ts';
-import { smallBytesMax } from '../keyspace/compressed-values.ts';
-import { accessClock, inUseFlag } from '../keyspace/entry.ts';
+import { smallBytesMax, Trend } from '../keyspace/compressed-values.ts';
+import { accessClock, inUseFlag, isCompressed } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import {
   compressedBytesMin,
@@ -30,6 +30,7 @@ import { AddressList } from '../structures/address-list.ts';
 import { prefixLength } from '../structures/key-prefixes.ts';
 import { scanEnd } from '../structures/scan-end.ts';
 import { touchRecords } from '../structures/touch-records.ts';
+import { nodeLimitBytes } from './limits.ts';
 
 const stateWord = 192;
 const State = {
@@ -45,11 +46,20 @@ const State = {
   /** The keys that turns have seen since one had a value to compress, now or later, and the shard's memory since. */
   quietKeys: 7,
   quietBytes: 8,
-  end: 9,
+  /** The shard's memory, and what compression saves of it, without what has lately been added or expanded. */
+  settledBytes: 9,
+  settledSavedBytes: 10,
+  end: 11,
 } as const;
 
-/** Turns come twice in the idle time. Those of all shards look at so many keys for each millisecond, in 0.5% of it. */
-const [pauseShare, pauseMsMin, keysPerMs] = [0.5, 1000, 50];
+/** Turns come twice in the idle time. Those of all shards look at so many keys for each millisecond, in 0.1% of it. */
+const [pauseShare, pauseMsMin, keysPerMs] = [0.5, 1000, 10];
+/** When a turn has run out of work, this share of the recent growth counts as settled; all after a quiet round. */
+const settlingShare = 1 / 4;
+/** A shard is steady while its recent growth is at most this share of it. */
+const steadyShareMax = 1 / 32;
+/** No margin is above this share of a memory limit. */
+const marginShareMax = 1 / 16;
 /** A turn may look at so many more keys for each value that it compresses. */
 const keysPerGain = 128;
 /** A shard that seems unchanged since a whole round without work is left alone for so long. */
@@ -115,14 +125,22 @@ export class IdleCompression {
     if (!this.#move(step, compressionModeOf(this.#control, false))) state[State.turnKeys] = 0;
     state[State.quietBytes] = arena.usedBytes;
     state[State.turnEndMs] = this.#clock.now();
-    return state[State.turnKeys]! > 0;
+    if (state[State.turnKeys]! > 0) return true;
+    this.#settle(state[State.quietKeys]! >= this.#keyCount() ? 1 : settlingShare);
+    this.#keyspace.compressed.trend = this.#trend(false);
+    return false;
   }
 
-  /** Has to be called with the lock, between commands, by a thread that has made the shard grow. */
-  payFor(grownBytes: number): void {
-    const { settings, shardCount } = this.#control;
-    const isLarge = this.#keyspace.arena.usedBytes * shardCount >= plainMarginBytes;
-    if (settings[Setting.valueCompression] !== 1 || !isLarge || grownBytes === 0) return;
+  /**
+   * Has to be called with the lock, between commands, by a thread that has made the shard grow. It `isLoading` if the
+   * data comes from a file or another server.
+   */
+  payFor(grownBytes: number, isLoading: boolean): void {
+    if (this.#control.settings[Setting.valueCompression] !== 1 || grownBytes === 0) return;
+    this.#settle(0);
+    const { compressed } = this.#keyspace;
+    compressed.trend = this.#trend(isLoading);
+    if (compressed.trend !== Trend.pressed) return;
     this.#grownBytes = grownBytes;
     this.#creditBytes = grownBytes * probedShare;
     this.#owedBytes = grownBytes * paidShareMax;
@@ -136,6 +154,28 @@ export class IdleCompression {
     this.#grownBytes = 0;
     this.#move(endlessStep, compressionModeOf(this.#control), 1);
     this.#state[State.turnKeys] = 0;
+  }
+
+  /** The settled figures follow a gain at once, and a loss by `share`. */
+  #settle(share: number): void {
+    const state = this.#state;
+    const { usedBytes } = this.#keyspace.arena;
+    const savedBytes = this.#keyspace.compressed.figure('savedBytes');
+    const lostBytes = savedBytes === 0 ? 0 : Math.max(0, state[State.settledSavedBytes]! - savedBytes);
+    state[State.settledBytes] = usedBytes - Math.max(0, usedBytes - state[State.settledBytes]!) * (1 - share);
+    state[State.settledSavedBytes] = savedBytes + lostBytes * (1 - share);
+  }
+
+  /** What has fitted must go on fitting, so it has a smaller margin than new data. */
+  #trend(isLoading: boolean): number {
+    const { shardCount } = this.#control;
+    const { arena, compressed } = this.#keyspace;
+    const addedBytes = (arena.usedBytes - this.#state[State.settledBytes]!) * shardCount;
+    const lostBytes = (this.#state[State.settledSavedBytes]! - compressed.figure('savedBytes')) * shardCount;
+    const marginBytes = isLoading || lostBytes > plainMarginBytes ? plainMarginBytes : burstMarginBytes;
+    const limitBytes = nodeLimitBytes(this.#control) || Infinity;
+    if (addedBytes > Math.min(marginBytes, limitBytes * marginShareMax)) return Trend.pressed;
+    return addedBytes > arena.usedBytes * shardCount * steadyShareMax ? Trend.growing : Trend.steady;
   }
 
   #pauseMs(): number {
@@ -188,14 +228,16 @@ export class IdleCompression {
     const state = this.#state;
     const db = state[State.db]! | 0;
     if (this.#grownBytes > 0) this.#creditBytes -= Math.min(probedKeyBytesMax, keyspace.entryBytes(entry));
+    else if (isCompressed(arena, entry) && !clocksReads(this.#control, db)) keyspace.compressed.forgetReads(entry);
     const hasNodes = mayCompressNodes(keyspace, entry);
     const compresses = !hasNodes && mayCompress(keyspace, entry, mode.isForced === true ? 0 : compressedBytesMin);
     const prefix = hasNodes || compresses ? -1 : this.#worthyPrefix(entry, mode);
     if (!hasNodes && !compresses && prefix < 0) return true;
     state[State.quietKeys] = -this.#found.length;
     const isEarly = mode.isForced !== true && isInUse(this.#control, db, accessClock(arena, entry), this.#nowMs);
-    if (isEarly && (this.#grownBytes === 0 || (arena.i32[entry * 2 + 2]! & inUseFlag) !== 0)) return true;
-    if (hasNodes) return this.#visitNodes(entry, step, isEarly);
+    if (isEarly && this.#grownBytes === 0) return true;
+    if (mode.isForced !== true && this.#isSpared(db, entry)) return true;
+    if (hasNodes) return this.#visitNodes(entry, step);
     const bytes = keyspace.entryBytes(entry);
     // A writer's work stays in proportion to its own.
     if (this.#grownBytes > 0 && bytes > Math.max(smallBytesMax, this.#grownBytes * paidShareMax)) return true;
@@ -205,8 +247,20 @@ export class IdleCompression {
       : shortenKey(keyspace, db, slot, entry, prefix);
     if (fresh === 0) return !compresses || (this.#visit(entry, step, mode) && !step.isOver);
     this.#noteSaved(bytes - keyspace.entryBytes(fresh));
-    if (isEarly) arena.i32[fresh * 2 + 2]! |= inUseFlag;
+    arena.i32[fresh * 2 + 2]! |= inUseFlag;
     return this.#grownBytes > 0 ? this.#owedBytes > 0 : !step.isOver;
+  }
+
+  /** Whether a key's mark keeps its value plain. One that is out of date is taken away. */
+  #isSpared(db: number, entry: number): boolean {
+    const { arena } = this.#keyspace;
+    if ((arena.i32[entry * 2 + 2]! & inUseFlag) === 0) return false;
+    const isWriter = this.#grownBytes > 0;
+    const clock = accessClock(arena, entry);
+    if (isInUse(this.#control, db, clock, this.#nowMs, isWriter ? 1 : repeatFactor)) return true;
+    const mayHaveBeenRead = !clocksReads(this.#control, db);
+    if (!isWriter || !mayHaveBeenRead) arena.i32[entry * 2 + 2]! &= ~inUseFlag;
+    return mayHaveBeenRead;
   }
 
   /** Returns the prefix for which an entry is worth rewriting, or -1. */
@@ -218,7 +272,7 @@ export class IdleCompression {
     return prefixLength(arena, prefix) >= this.#keyspace.entryBytes(entry) * shareMin ? prefix : -1;
   }
 
-  #visitNodes(entry: number, step: Step, isEarly: boolean): boolean {
+  #visitNodes(entry: number, step: Step): boolean {
     const keyspace = this.#keyspace;
     const state = this.#state;
     const hash = keyspace.hashOfEntry(entry);
@@ -231,7 +285,7 @@ export class IdleCompression {
     } while (position >= 0 && !this.#isOver(step));
     state[State.hash] = hash;
     state[State.inValue] = Math.max(0, position);
-    if (position < 0 && isEarly) keyspace.arena.i32[entry * 2 + 2]! |= inUseFlag;
+    if (position < 0) keyspace.arena.i32[entry * 2 + 2]! |= inUseFlag;
     return position < 0;
   }
 

@@ -100,7 +100,7 @@ export class Limits {
 }
 
 /** Returns the most that all data may take, or 0 for no limit. */
-function nodeLimitBytes({ settings, memory: { process } }: Control): number {
+export function nodeLimitBytes({ settings, memory: { process } }: Control): number {
   const maxmemory = settings[Setting.maxmemory]!;
   return Math.min(maxmemory, process.limitBytes) || maxmemory || process.limitBytes;
 }

@@ -24,7 +24,7 @@ export function loadRelief(keyspace: Keyspace, parts: Omit<FreeingParts, 'access
   return () => {
     if (arena.hasOutgrown) {
       keyspace.unlinked.freeForGrowth();
-      compression.payFor(arena.grownBytes);
+      compression.payFor(arena.grownBytes, true);
       arena.forgetGrowth();
     }
     if (!memory.isLimited) return;

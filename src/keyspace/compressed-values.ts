@@ -15,10 +15,13 @@ import { inlineOffset, newColdEntry, outsideFlag, recordBytesMask, typeOfKey, ty
 const [readsShift, readsMask, dictionaryShift] = [23, 3, 25];
 
 /** Root words, and behind them float64 figures. Those of packed-node.ts follow. */
-const Word = { count: 64, largeCount: 65 } as const;
+const Word = { count: 64, largeCount: 65, trend: 214 } as const;
 const Figure = { bytes: 33, savedBytes: 34, compressions: 35, failures: 36, decompressions: 37 } as const;
 
-/** So many reads, each within value-compression-idle of the one before, make a value plain. */
+/** Whether a shard is above its settled size, and so far that writers compress (eviction/idle-compression.ts). */
+export const Trend = { growing: 0, steady: 1, pressed: 2 } as const;
+
+/** So many reads, each soon after the one before (commands/call/clock-after-use.ts), make a value plain. */
 export const readsOfUse = 3;
 /** It takes more than some dozen microseconds to decompress a larger value. */
 export const smallBytesMax: number = 32 * 1024;
@@ -111,6 +114,14 @@ export class CompressedValues {
     this.#figures[Figure[name]]! += change;
   }
 
+  get trend(): number {
+    return this.#words[Word.trend]!;
+  }
+
+  set trend(trend: number) {
+    this.#words[Word.trend] = trend;
+  }
+
   // Values.
 
   /**
@@ -183,6 +194,10 @@ export class CompressedValues {
     const word = i32[entry * 2 + 1]!;
     const reads = followsQuickly ? Math.min(readsOfUse, ((word >> readsShift) & readsMask) + 1) : 1;
     i32[entry * 2 + 1] = (word & ~(readsMask << readsShift)) | (reads << readsShift);
+  }
+
+  forgetReads(entry: number): void {
+    if (this.quickReads(entry) > 0) this.#arena.i32[entry * 2 + 1]! &= ~(readsMask << readsShift);
   }
 
   /** Returns how many reads have followed each other quickly, up to `readsOfUse`. */

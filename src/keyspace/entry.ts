@@ -73,8 +73,8 @@ export const rejectedFlags: number = incompressibleFlag | immovableFlag;
 export const listedShift = 27;
 export const listedFlags: number = 15 << listedShift;
 /**
- * Stands in word 2 until the key has been idle: writers that pay for growth leave its value plain
- * (idle-compression.ts).
+ * Stands in word 2 until the key has been idle: writers that pay for growth leave its value plain, and workers wait
+ * longer (idle-compression.ts).
  */
 export const inUseFlag: number = 1 << 31;
 /** The bits of word 1 with the length of a compressed value's record. */

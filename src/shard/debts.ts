@@ -5,7 +5,10 @@
  *
  * So a command pays in proportion to its own work, and one that only deletes pays nothing.
  */
+import { Setting } from '../channel/control.ts';
 import type { Call } from '../commands/call/call.ts';
+import { restore, restoreAsking } from '../commands/generic/dump.ts';
+import { rows } from '../commands/table/table.ts';
 import { IdleCompression } from '../eviction/idle-compression.ts';
 import type { MemoryGuard } from '../eviction/memory-guard.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
@@ -48,11 +51,18 @@ export class Debts {
     const { control, deferred } = this.#parts;
     keyspace.unlinked.freeForGrowth();
     if (keyspace.arena.grownBytes > 0) this.#expireIn(keyspace);
-    this.#compressionOf(keyspace).payFor(keyspace.arena.grownBytes);
+    this.#compressionOf(keyspace).payFor(keyspace.arena.grownBytes, this.#isLoading());
     keyspace.arena.forgetGrowth();
     if (control.memory.isLimited) this.#memory.limits.report(keyspace);
     // The worker answers clients that are blocked on a stream that has expired.
     if (keyspace.waits.hasReady) deferred.wakeShard(keyspace.shard);
+  }
+
+  /** Whether the command brings data that a server has held before, maybe compressed. */
+  #isLoading(): boolean {
+    const { control, id, db, slot } = this.#call;
+    if (rows[id] === restore || rows[id] === restoreAsking || control.settings[Setting.keepsAllKeys] === 1) return true;
+    return control.isHidden(slot) || db >= this.#parts.keyspaces[0]!.databaseCount;
   }
 
   /** A caching client with NOLOOP has to be told of these keys too, since its command has not named them. */

@@ -100,6 +100,6 @@ export class KeyIntake implements KeyTarget, KeyPrefetch {
     const { control, countedFromMs } = this.#call;
     if (frequency !== undefined && control.countsUses(db)) return clockOfFrequency(frequency, countedFromMs);
     if (idleSeconds !== undefined && !control.countsUses(db)) return clockOfSecond(countedFromMs - idleSeconds * 1000);
-    return clockAfterUse(this.#call, db, 0, true);
+    return clockAfterUse(this.#call, db, 0);
   }
 }

@@ -1,33 +1,60 @@
 /** The access clock of a key that a command uses, which is what the policy of its database and compression go by. */
 import { type Control, Setting } from '../../channel/control.ts';
 import { clockAfterCountedUse, clockOfSecond, idleMinutes, idleSeconds } from '../../keyspace/access-clock.ts';
-import { accessClock, inUseFlag, setAccessClock } from '../../keyspace/entry.ts';
+import { Trend } from '../../keyspace/compressed-values.ts';
+import { accessClock, inUseFlag, isCold, setAccessClock } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Call } from './call.ts';
 
-/** Readers that share a lock may race here, which at worst loses one use of an LFU counter. */
-export function noteUse(call: Call, db: number, { arena }: Keyspace, entry: number, isWrite: boolean): void {
+/** A use repeats the one before within so many times the idle time, and a value that is used so stays plain as long. */
+export const repeatFactor = 12;
+
+/**
+ * A repeated use marks a key. In a shard that is being filled a write only keeps the mark, since many build one value.
+ * Readers that share a lock may race here, which at worst loses a mark or one use of an LFU counter.
+ */
+export function noteUse(call: Call, db: number, keyspace: Keyspace, entry: number, isWrite: boolean): void {
+  const { arena } = keyspace;
   const clock = accessClock(arena, entry);
-  const wasInUse = (arena.i32[entry * 2 + 2]! & inUseFlag) !== 0;
-  if (wasInUse && !isInUse(call.control, db, clock, call.countedFromMs)) arena.i32[entry * 2 + 2]! &= ~inUseFlag;
-  const next = clockAfterUse(call, db, clock, isWrite);
+  const isMarked = (arena.i32[entry * 2 + 2]! & inUseFlag) !== 0;
+  const isClocked = isWrite || clocksReads(call.control, db);
+  const counts = isMarked || !isWrite || keyspace.compressed.trend === Trend.steady;
+  const marks = isClocked ? counts && isRepeatedUse(call, db, keyspace, clock) : !isCold(arena, entry);
+  if (marks !== isMarked) arena.i32[entry * 2 + 2]! ^= inUseFlag;
+  const next = isClocked ? clockAfterUse(call, db, clock) : clock;
   if (next !== clock) setAccessClock(arena, entry, next);
 }
 
+/** Whether a read that is about to be noted repeats the use before. */
+export function isRepeatedRead(call: Call, db: number, keyspace: Keyspace, entry: number): boolean {
+  return !clocksReads(call.control, db) || isRepeatedUse(call, db, keyspace, accessClock(keyspace.arena, entry));
+}
+
+/** While writers have to compress, a use has to follow sooner: a job that rewrites all keys must not mark them. */
+function isRepeatedUse(call: Call, db: number, { compressed }: Keyspace, clock: number): boolean {
+  return isInUse(call.control, db, clock, call.countedFromMs, compressed.trend === Trend.pressed ? 1 : repeatFactor);
+}
+
+/** Under an LRM policy a read leaves only a mark or a count, which the hand takes away (idle-compression.ts). */
+export function clocksReads(control: Control, db: number): boolean {
+  return control.policyOf(db).order !== 'lrm';
+}
+
 /** Returns the access clock of a key after a use. `clock` is the one before it, or 0 for a new key. */
-export function clockAfterUse({ control, random, countedFromMs }: Call, db: number, clock: number, isWrite: boolean): number {
+export function clockAfterUse({ control, random, countedFromMs }: Call, db: number, clock: number): number {
   const { settings } = control;
   const { order } = control.policyOf(db);
   if (order === 'lfu') {
     return clockAfterCountedUse(clock, countedFromMs, settings[Setting.lfuLogFactor]!, settings[Setting.lfuDecayMinutes]!, random);
   }
-  return order === 'lrm' && !isWrite ? clock : clockOfSecond(countedFromMs);
+  return clockOfSecond(countedFromMs);
 }
 
 /**
- * Whether a key may have been used within value-compression-idle. Under an LFU policy its clock has only the minute.
+ * Whether a key may have been used within `factor` times value-compression-idle. Under an LFU policy its clock has only
+ * the minute.
  */
-export function isInUse(control: Control, db: number, clock: number, nowMs: number): boolean {
+export function isInUse(control: Control, db: number, clock: number, nowMs: number, factor = 1): boolean {
   const seconds = control.countsUses(db) ? Math.max(0, idleMinutes(clock, nowMs) - 1) * 60 : idleSeconds(clock, nowMs);
-  return seconds < control.settings[Setting.compressionIdleSeconds]!;
+  return seconds < control.settings[Setting.compressionIdleSeconds]! * factor;
 }

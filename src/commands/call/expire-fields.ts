@@ -10,7 +10,7 @@ import { KeyEvent } from '../../effects/key-events.ts';
 import { chargeTo } from '../../keyspace/accounts.ts';
 import { changeMark } from '../../keyspace/change-mark.ts';
 import {
-  accessClock, coldFlag, expiryFlag, expiryMs, fieldExpiryFlag, isCompressed, keyLength, keyOffset, ownExpiryFlag,
+  coldFlag, expiryFlag, expiryMs, fieldExpiryFlag, isCompressed, keyLength, keyOffset, ownExpiryFlag,
   typeOf, ValueType,
 } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
@@ -18,7 +18,7 @@ import { comeBack } from '../../persistence/cold-values.ts';
 import type { ListpackValue } from '../../structures/listpack-value.ts';
 import { leavesValues } from '../table/command.ts';
 import type { Call } from './call.ts';
-import { isInUse } from './clock-after-use.ts';
+import { isRepeatedRead } from './clock-after-use.ts';
 import { elementText, logElement } from './element.ts';
 
 /**
@@ -50,8 +50,7 @@ export function afterUpkeep(call: Call, db: number, slot: number, entry: number,
   }
   if ((flags & leavesValues) !== 0) return entry;
   if (isCompressed(keyspace.arena, entry) && !call.noTouch) {
-    const clock = accessClock(keyspace.arena, entry);
-    keyspace.compressed.noteRead(entry, isInUse(call.control, db, clock, call.countedFromMs));
+    keyspace.compressed.noteRead(entry, isRepeatedRead(call, db, keyspace, entry));
   }
   return comeBack(keyspace, db, slot, entry);
 }

@@ -4,10 +4,10 @@
  * count of reads change.
  */
 import { readsOfUse, smallBytesMax } from '../../keyspace/compressed-values.ts';
-import { accessClock, isCompressed } from '../../keyspace/entry.ts';
+import { isCompressed } from '../../keyspace/entry.ts';
 import { hasFlatForm, viewOf } from '../../keyspace/value-view.ts';
 import type { Call } from './call.ts';
-import { isInUse } from './clock-after-use.ts';
+import { isRepeatedRead } from './clock-after-use.ts';
 import { isKeyOver } from './expire-fields.ts';
 
 /** A command that decompresses more is no short work. */
@@ -27,7 +27,7 @@ export function readCompressed(call: Call, i: number, read: (call: Call) => void
   if (bytes > smallBytesMax || call.lookUps.decompressedBytes > commandBytesMax) return false;
   if (isKeyOver(call, keyspace, entry)) return false;
   if (!call.noTouch) {
-    const followsQuickly = isInUse(call.control, call.db, accessClock(arena, entry), call.countedFromMs);
+    const followsQuickly = isRepeatedRead(call, call.db, keyspace, entry);
     if (followsQuickly && compressed.quickReads(entry) + 1 >= readsOfUse) return false;
     compressed.noteRead(entry, followsQuickly);
     call.touch(keyspace, entry);

@@ -14,6 +14,7 @@ export const reserves = {
   arenaGrowthPages: 16,
   threadReservedBytes: 0,
   plainMarginBytes: 0,
+  burstMarginBytes: 64 * kb,
   clientCountMax: 1024,
   allowanceBytes: 4 * kb,
   userLinesBytes: 64 * kb,

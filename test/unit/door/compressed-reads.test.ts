@@ -1,5 +1,6 @@
 /** What reads and writes do to compressed values. No background work is done in these tests. */
 import { expect, it } from 'vitest';
+import { burstMarginBytes, plainMarginBytes } from '../../../src/base/capacities.ts';
 import { Random } from '../../../src/base/random.ts';
 import { Setting } from '../../../src/channel/control.ts';
 import { sharesLock } from '../../../src/commands/table/command.ts';
@@ -23,6 +24,10 @@ function open(shardCount = 2) {
   const sum = (each: (keyspace: (typeof keyspaces)[number]) => number) =>
     keyspaces.reduce((all, one) => all + each(one), 0);
   const client = rig.connect();
+  function turn(seconds: number): void {
+    rig.nowMs += seconds * 1000;
+    for (const keyspace of keyspaces) new IdleCompression(keyspace, control, rig.door.links.clock).step(endlessStep);
+  }
   return {
     settings,
     applySettings: () => applyLimits({ control, keyspaces, clock: rig.door.links.clock }),
@@ -33,17 +38,17 @@ function open(shardCount = 2) {
       return client.received.slice(from, -'+PONG\r\n'.length);
     },
     pass: (seconds: number) => (rig.nowMs += seconds * 1000),
-    settle() {
-      rig.nowMs += 10_000;
-      for (const keyspace of keyspaces) new IdleCompression(keyspace, control, rig.door.links.clock).step(endlessStep);
-    },
+    turn,
+    settle: () => turn(10),
     count: () => sum(({ compressed }) => compressed.count),
+    compressions: () => sum(({ compressed }) => compressed.figure('compressions')),
     expansions: () => sum(({ compressed }) => compressed.figure('decompressions')),
     usedBytes: () => sum(({ arena }) => arena.usedBytes),
   };
 }
 
 const text = 'abcdefgh'.repeat(40);
+const numbers = (count: number): string[] => Array.from({ length: count }, (_, i) => `SET ${i} ${i}`);
 const examples = Object.entries(values).filter(([name]) => !/expiry|stream/.test(name));
 
 it.each(examples)(
@@ -61,7 +66,7 @@ it.each(examples)(
     settings[Setting.allCold] = 0;
     let replies = '';
     for (const line of lines) {
-      pass(5);
+      pass(60);
       replies += await ask(line);
     }
     expect([replies, count(), expansions()]).toEqual([plain, 1, 0]);
@@ -69,18 +74,18 @@ it.each(examples)(
 );
 
 it('answers an MGET of compressed, plain, missing and expired keys', async () => {
-  const { ask, settle, count, expansions } = open();
+  const { ask, settle, pass, count, expansions } = open();
   await ask(
     `SET a ${text}1`,
     `SET b ${text}2`,
     'SET c 3',
     `SADD d ${text.slice(0, 60)} ${text.slice(1, 61)}`,
-    `SET e ${text} EX 15`,
+    `SET e ${text} EX 65`,
   );
   const wanted = await ask('MGET a b c d missing a');
   settle();
   expect([count(), await ask('MGET a b c d missing a'), count(), expansions()]).toEqual([4, wanted, 4, 0]);
-  settle();
+  pass(60);
   expect([await ask('MGET b e'), count()]).toEqual([`*2\r\n$321\r\n${text}2\r\n$-1\r\n`, 3]);
 });
 
@@ -92,7 +97,7 @@ it.each([
   await ask(`SET k ${text}`);
   settle();
   const counts: number[] = [];
-  for (const seconds of [0, 5, 5, 1, 6, 1, 4]) {
+  for (const seconds of [0, 60, 60, 1, 61, 1, 59]) {
     pass(seconds);
     expect(await ask(...read)).toContain(':320');
     counts.push(count());
@@ -109,26 +114,101 @@ it('lets a consumer drain a compressed queue beyond the limit', async () => {
   expect(await ask('RPUSH queue x', 'LPOP queue', 'LLEN queue')).toMatch(/^-OOM.*\r\n\$320\r\n\w+\r\n:1\r\n$/);
 });
 
-it('has whoever loads or rewrites all keys compress others, but not those in use', async () => {
-  // Writers begin to pay at a share of the margin for each shard, and only one has these keys.
-  const { ask, settle, pass, usedBytes, expansions } = open(32);
-  const random = new Random(1);
-  const texts = Array.from({ length: 50 }, () => Buffer.from(webValue(random, 250).repeat(8)).toString('base64'));
-  const emptyBytes = usedBytes();
+it.each([
+  ['read', 'STRLEN k', 0],
+  ['written', `SET k ${text}`, 0],
+  ['read while writers add data', 'STRLEN k', 4000],
+])('leaves a value plain for a minute once it has been %s again', async (_, use, addedKeys) => {
+  const { ask, turn, pass, count } = open(1);
+  await ask('SET first 1');
+  for (let i = 0; i < 16; i++) turn(10);
+  await ask(`SET k ${text}`, `SET idle ${text}`, ...numbers(addedKeys));
+  pass(2);
+  await ask(use);
+  expect([10, 46, 5].map((seconds) => (turn(seconds), count()))).toEqual([1, 1, 2]);
+});
+
+it('does not take the writes that build a value in a load for its use', async () => {
+  const { ask, turn, pass, count } = open(1);
+  await ask('SET first 1');
+  for (let i = 0; i < 16; i++) turn(10);
+  await ask(`SADD k ${text.slice(0, 60)}`, ...numbers(4000));
+  pass(2);
+  await ask(`SADD k ${text.slice(1, 61)}`);
+  turn(6);
+  expect(count()).toBe(1);
+});
+
+it('compresses a value only once that is written every twenty seconds', async () => {
+  const { ask, turn, count, compressions } = open(1);
+  for (let i = 0; i < 5; i++) {
+    await ask(`SET k ${text}`);
+    turn(20);
+  }
+  expect([count(), compressions()]).toEqual([0, 1]);
+});
+
+/** Only one of the shards has these keys. */
+const shardCount = 64;
+const marginBytes = plainMarginBytes / shardCount;
+const random = new Random(1);
+const texts = Array.from({ length: 50 }, () => Buffer.from(webValue(random, 250).repeat(8)).toString('base64'));
+const set = (key: string, value: string): string[] => [`SET ${key} ${value}`];
+
+function openLarge() {
+  const rig = open(shardCount);
+  const emptyBytes = rig.usedBytes();
+  const dataBytes = (): number => rig.usedBytes() - emptyBytes;
   async function peakOf(linesOf: (key: string, value: string) => string[]): Promise<number> {
     let peakBytes = 0;
     for (let round = 0; round < 120; round++) {
-      await ask(`SETBIT {t}hot ${8000 + round} 1`, ...texts.flatMap((value, i) => linesOf(`{t}${round}:${i}`, value)));
-      peakBytes = Math.max(peakBytes, usedBytes() - emptyBytes);
+      const lines = texts.flatMap((value, i) => linesOf(`{t}${round}:${i}`, value));
+      await rig.ask(`SETBIT {t}hot ${8000 + round} 1`, ...lines);
+      peakBytes = Math.max(peakBytes, dataBytes());
     }
     return peakBytes;
   }
-  const ofLoad = await peakOf((key, value) => [`SET ${key} ${value}`]);
+  function settledBytes(): number {
+    for (let i = 0; i < 12; i++) rig.settle();
+    return dataBytes();
+  }
+  return { ...rig, peakOf, settledBytes };
+}
+
+it('has no writer compress within the margin for new data, and whoever goes beyond it', async () => {
+  const { peakOf, compressions } = openLarge();
+  const burstBytes = burstMarginBytes / shardCount;
+  await peakOf((key, value) => set(key, value.slice(0, 2000)));
+  expect(compressions()).toBe(0);
+  expect(await peakOf((key, value) => set(`${key}:more`, value.slice(0, 2000)))).toBeLessThan(burstBytes + 2 ** 18);
+});
+
+it('has a smaller margin under a memory limit', async () => {
+  const { peakOf, settledBytes, settings, applySettings } = openLarge();
+  settings[Setting.maxmemory] = 2 ** 30;
+  applySettings();
+  expect(await peakOf(set)).toBeLessThan(settledBytes() * 1.2 + marginBytes);
+});
+
+it.each([
+  ['SET', set],
+  ['a read and SET', (key: string, value: string) => [`STRLEN ${key}`, ...set(key, value)]],
+  ['a transaction', (key: string) => ['MULTI', `STRLEN ${key}`, `APPEND ${key} x`, 'EXEC']],
+])('has whoever rewrites all keys with %s compress others', async (_, rewrite) => {
+  const { peakOf, settledBytes, settle } = openLarge();
+  await peakOf(set);
+  const bytes = settledBytes();
+  expect(bytes).toBeLessThan(120 * 50 * 1400);
+  // A use within a minute would mark a key, but for the margin.
+  await peakOf((key) => [`STRLEN ${key}`]);
   settle();
-  const settledBytes = usedBytes() - emptyBytes;
-  pass(10);
-  const ofRewrite = await peakOf((key, value) => [`STRLEN ${key}`, `SET ${key} ${value}`]);
-  expect(settledBytes).toBeLessThan(120 * 50 * 1400);
-  expect(Math.max(ofLoad, ofRewrite)).toBeLessThan(settledBytes * 1.2 + 2 ** 18);
-  expect(expansions()).toBeLessThanOrEqual(3);
+  expect(await peakOf(rewrite)).toBeLessThan(bytes * 1.2 + 2 * marginBytes);
+});
+
+it('has writers pass by a value in use', async () => {
+  const { peakOf, expansions, settings, applySettings } = openLarge();
+  settings[Setting.maxmemory] = 2 ** 30;
+  applySettings();
+  await peakOf(set);
+  expect(expansions()).toBeLessThanOrEqual(1);
 });
