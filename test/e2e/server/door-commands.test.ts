@@ -35,7 +35,7 @@ const argumentsOf: Readonly<Record<string, string>> = {
   'ft.aliaslist': 'i', 'ft.synupdate': 'i g word', 'ft.syndump': 'i', 'ft.dictadd': 'd word', 'ft.dictdel': 'd word', 'ft.dictdump': 'd', 'ft.spellcheck': 'i word',
   'ft.hybrid': 'i search word vsim @v $v params 2 v abcd', 'ft.profile': 'i search query word', 'ft.config get': 'timeout', 'ft.config set': 'timeout 500',
   'ft.config help': 'timeout', 'ft.get': 'i k', 'ft.mget': 'i k',
-  'group|declare': 'x',
+  'group|declare': 'x', 'config|info': 'port',
   '_ft.peer': 'x y', 'ft.cursor read': 'i 1', 'ft.cursor del': 'i 1', 'group|add': '127.0.0.1:1', 'group|remove': '127.0.0.1:1',
   'group|bind': '1', 'group|handover': 'begin 1', 'group|users': 'x', 'pubsub|receivers': 'x',
 };
