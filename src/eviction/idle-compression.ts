@@ -14,7 +14,7 @@ import { endlessStep, type Step } from '../base/step.ts';
 import { type Control, Setting } from '../channel/control.ts';
 import { clocksReads, isInUse, repeatFactor } from '../commands/call/clock-after-use.ts';
 import { prefixFor } from '../keyspace/common-prefix.ts';
-import { smallBytesMax, Trend } from '../keyspace/compressed-values.ts';
+import { smallBytesMax } from '../keyspace/compressed-values.ts';
 import { accessClock, inUseFlag, isCompressed } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import {
@@ -30,6 +30,7 @@ import { AddressList } from '../structures/address-list.ts';
 import { prefixLength } from '../structures/key-prefixes.ts';
 import { scanEnd } from '../structures/scan-end.ts';
 import { touchRecords } from '../structures/touch-records.ts';
+import { setTrend, Trend } from '../structures/trend.ts';
 import { nodeLimitBytes } from './limits.ts';
 
 const stateWord = 192;
@@ -127,7 +128,7 @@ export class IdleCompression {
     state[State.turnEndMs] = this.#clock.now();
     if (state[State.turnKeys]! > 0) return true;
     this.#settle(state[State.quietKeys]! >= this.#keyCount() ? 1 : settlingShare);
-    this.#keyspace.compressed.trend = this.#trend(false);
+    setTrend(arena, this.#trend(false));
     return false;
   }
 
@@ -138,9 +139,9 @@ export class IdleCompression {
   payFor(grownBytes: number, isLoading: boolean): void {
     if (this.#control.settings[Setting.valueCompression] !== 1 || grownBytes === 0) return;
     this.#settle(0);
-    const { compressed } = this.#keyspace;
-    compressed.trend = this.#trend(isLoading);
-    if (compressed.trend !== Trend.pressed) return;
+    const trend = this.#trend(isLoading);
+    setTrend(this.#keyspace.arena, trend);
+    if (trend !== Trend.pressed) return;
     this.#grownBytes = grownBytes;
     this.#creditBytes = grownBytes * probedShare;
     this.#owedBytes = grownBytes * paidShareMax;

@@ -15,11 +15,8 @@ import { inlineOffset, newColdEntry, outsideFlag, recordBytesMask, typeOfKey, ty
 const [readsShift, readsMask, dictionaryShift] = [23, 3, 25];
 
 /** Root words, and behind them float64 figures. Those of packed-node.ts follow. */
-const Word = { count: 64, largeCount: 65, trend: 214 } as const;
+const Word = { count: 64, largeCount: 65 } as const;
 const Figure = { bytes: 33, savedBytes: 34, compressions: 35, failures: 36, decompressions: 37 } as const;
-
-/** Whether a shard is above its settled size, and so far that writers compress (eviction/idle-compression.ts). */
-export const Trend = { growing: 0, steady: 1, pressed: 2 } as const;
 
 /** So many reads, each soon after the one before (commands/call/clock-after-use.ts), make a value plain. */
 export const readsOfUse = 3;
@@ -112,14 +109,6 @@ export class CompressedValues {
 
   addTo(name: keyof typeof Figure, change: number): void {
     this.#figures[Figure[name]]! += change;
-  }
-
-  get trend(): number {
-    return this.#words[Word.trend]!;
-  }
-
-  set trend(trend: number) {
-    this.#words[Word.trend] = trend;
   }
 
   // Values.

@@ -3,7 +3,7 @@
  * nothing is compressed. A compressed chunk that comes near an end stays so until it is changed.
  *
  * Without a depth, value-compression takes the chunks that pushes or a load leave far from both ends, and those of an
- * idle list (`compressSome`).
+ * idle list (`compressSome`). Pushes leave them plain during a burst of growth.
  */
 import type { Arena } from '../memory/arena.ts';
 import { COPIED, readChunk } from './compressed-chunk.ts';
@@ -11,6 +11,7 @@ import { countEqual, isCompressed } from './list-chunk.ts';
 import type { ListpackValue } from './listpack-value.ts';
 import { plainEndNodes } from './packed-node.ts';
 import type { Quicklist } from './quicklist.ts';
+import { Trend, trendOf } from './trend.ts';
 
 interface DepthLimits {
   readonly listCompressDepth: number;
@@ -33,7 +34,7 @@ export class QuicklistDepth {
 
   /** Compresses the chunk that a new one at an end has pushed inwards. */
   compressBehindEnd(list: number, isLeft: boolean): void {
-    const depth = this.#depthOfNew();
+    const depth = trendOf(this.#arena) === Trend.growing ? this.#limits.listCompressDepth : this.#depthOfNew();
     if (depth === 0) return;
     const index = isLeft ? this.#forward(list, 0, depth) : this.#back(list, this.#lists.count(list), depth) - 1;
     this.compress(list, index, index + 1, depth);

@@ -1,9 +1,9 @@
 /** The access clock of a key that a command uses, which is what the policy of its database and compression go by. */
 import { type Control, Setting } from '../../channel/control.ts';
 import { clockAfterCountedUse, clockOfSecond, idleMinutes, idleSeconds } from '../../keyspace/access-clock.ts';
-import { Trend } from '../../keyspace/compressed-values.ts';
 import { accessClock, inUseFlag, isCold, setAccessClock } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
+import { Trend, trendOf } from '../../structures/trend.ts';
 import type { Call } from './call.ts';
 
 /** A use repeats the one before within so many times the idle time, and a value that is used so stays plain as long. */
@@ -18,7 +18,7 @@ export function noteUse(call: Call, db: number, keyspace: Keyspace, entry: numbe
   const clock = accessClock(arena, entry);
   const isMarked = (arena.i32[entry * 2 + 2]! & inUseFlag) !== 0;
   const isClocked = isWrite || clocksReads(call.control, db);
-  const counts = isMarked || !isWrite || keyspace.compressed.trend === Trend.steady;
+  const counts = isMarked || !isWrite || trendOf(arena) === Trend.steady;
   const marks = isClocked ? counts && isRepeatedUse(call, db, keyspace, clock) : !isCold(arena, entry);
   if (marks !== isMarked) arena.i32[entry * 2 + 2]! ^= inUseFlag;
   const next = isClocked ? clockAfterUse(call, db, clock) : clock;
@@ -31,8 +31,8 @@ export function isRepeatedRead(call: Call, db: number, keyspace: Keyspace, entry
 }
 
 /** While writers have to compress, a use has to follow sooner: a job that rewrites all keys must not mark them. */
-function isRepeatedUse(call: Call, db: number, { compressed }: Keyspace, clock: number): boolean {
-  return isInUse(call.control, db, clock, call.countedFromMs, compressed.trend === Trend.pressed ? 1 : repeatFactor);
+function isRepeatedUse(call: Call, db: number, { arena }: Keyspace, clock: number): boolean {
+  return isInUse(call.control, db, clock, call.countedFromMs, trendOf(arena) === Trend.pressed ? 1 : repeatFactor);
 }
 
 /** Under an LRM policy a read leaves only a mark or a count, which the hand takes away (idle-compression.ts). */

@@ -15,6 +15,7 @@ import { nodeBytesMax, plainEndNodes } from '../../structures/packed-node.ts';
 import { StreamEntry } from '../../structures/stream-entry.ts';
 import { StreamId } from '../../structures/stream-id.ts';
 import { StreamNodes, type NewEntry } from '../../structures/stream-nodes.ts';
+import { Trend, trendOf } from '../../structures/trend.ts';
 import { TreeCursor } from '../../structures/tree-cursor.ts';
 import { freeSomeOfTree } from '../../structures/tree-freeing.ts';
 import { setValueAddress, valueAddress } from '../entry.ts';
@@ -240,8 +241,8 @@ export class Streams implements ValueKind {
     if (i32[at + HeadWord.length] === 1) id.store(i32, at + HeadWord.firstId);
   }
 
-  /** Links a node that comes behind all others, with the entries that it has. */
-  linkNode(head: number, node: number): void {
+  /** Links a node that comes behind all others, with the entries that it has. If it `packs`, an older one may shrink. */
+  linkNode(head: number, node: number, packs = true): void {
     const { i32 } = this.arena;
     this.#id.load(i32, node * 2);
     const root = head * 2 + HeadWord.nodes;
@@ -249,7 +250,7 @@ export class Streams implements ValueKind {
     this.arena.i32[head * 2 + HeadWord.tail] = node;
     this.arena.i32[head * 2 + HeadWord.radixNodes]! += this.#radixNodes.shareOf(root, node);
     const rank = this.nodeCount(head) - 1 - plainEndNodes;
-    if (rank >= plainEndNodes && this.#limits.valueCompression === 1) this.#packAt(head, rank);
+    if (packs && rank >= plainEndNodes && this.#limits.valueCompression === 1) this.#packAt(head, rank);
   }
 
   /**
@@ -395,7 +396,7 @@ export class Streams implements ValueKind {
     const expectedBytes = tail === 0 ? 0 : Math.min(nodes.totalBytes(tail), this.#limits.streamNodeMaxBytes);
     const node = nodes.create(entry, expectedBytes);
     try {
-      this.linkNode(head, node);
+      this.linkNode(head, node, trendOf(this.arena) !== Trend.growing);
     } catch (error) {
       nodes.free(node);
       throw error;

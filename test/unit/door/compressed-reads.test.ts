@@ -7,13 +7,14 @@ import { sharesLock } from '../../../src/commands/table/command.ts';
 import { flagsOf, fullNames } from '../../../src/commands/table/table.ts';
 import { IdleCompression } from '../../../src/eviction/idle-compression.ts';
 import { applyLimits } from '../../../src/eviction/limits.ts';
+import { defaultLimits } from '../../../src/keyspace/value-limits.ts';
 import { endlessStep } from '../../../src/base/step.ts';
 import { commandsOf, ofAnyType, values } from '../commands/shared-examples.ts';
 import { webValue } from '../../support/web-values.ts';
 import { DoorRig } from './door-rig.ts';
 
 function open(shardCount = 2) {
-  const rig = new DoorRig(shardCount, { doorsExecute: true });
+  const rig = new DoorRig(shardCount, { doorsExecute: true, limits: { ...defaultLimits, valueCompression: 1 } });
   const {
     control,
     node: { keyspaces },
@@ -42,6 +43,7 @@ function open(shardCount = 2) {
     settle: () => turn(10),
     count: () => sum(({ compressed }) => compressed.count),
     compressions: () => sum(({ compressed }) => compressed.figure('compressions')),
+    savedBytes: () => sum(({ compressed }) => compressed.figure('savedBytes')),
     expansions: () => sum(({ compressed }) => compressed.figure('decompressions')),
     usedBytes: () => sum(({ arena }) => arena.usedBytes),
   };
@@ -146,6 +148,23 @@ it('compresses a value only once that is written every twenty seconds', async ()
     turn(20);
   }
   expect([count(), compressions()]).toEqual([0, 1]);
+});
+
+it.each([
+  ['list', `RPUSH k ${text}`],
+  ['stream', `XADD k * field ${text}`],
+])('leaves the nodes plain that a burst adds to a %s, but not those of steady growth', async (_, push) => {
+  const { ask, turn, savedBytes } = open(1);
+  const pushes = (count: number) => ask(...Array.from({ length: count }, () => push));
+  await pushes(4000);
+  expect(savedBytes()).toBe(0);
+  for (let i = 0; i < 16; i++) {
+    await pushes(1);
+    turn(3);
+  }
+  await pushes(50);
+  expect(savedBytes()).toBeGreaterThan(0);
+  expect(savedBytes()).toBeLessThan(100 * text.length);
 });
 
 /** Only one of the shards has these keys. */

@@ -14,6 +14,7 @@ import { EffectLog } from '../../../src/effects/effect-log.ts';
 import { EffectWriter } from '../../../src/effects/effect-writer.ts';
 import { LogControl } from '../../../src/effects/log-control.ts';
 import { Keyspace } from '../../../src/keyspace/keyspace.ts';
+import type { ValueLimits } from '../../../src/keyspace/value-limits.ts';
 import { Arena } from '../../../src/memory/arena.ts';
 import { defaultRequestLimits } from '../../../src/protocol/request-limits.ts';
 import type { LargeCommand } from '../../../src/shard/command-reports.ts';
@@ -37,6 +38,7 @@ export interface RigNodeOptions {
   /** Whether doors execute what is short. Without this workers execute everything. */
   readonly doorsExecute?: boolean;
   readonly clock?: Clock;
+  readonly limits?: ValueLimits;
   /** For each shard, a place for values that are not in memory. Whoever tests it reads for the shard. */
   readonly cold?: readonly ColdFiles[];
   /** The sizes of each request ring and of each log. */
@@ -83,7 +85,7 @@ export class RigNode {
     this.#clock = clock;
     if (cold !== undefined) this.control.settings[Setting.mayHaveCold] = 1;
     this.keyspaces = shards.map((shard) =>
-      new Keyspace(Arena.create({ initialBytes: 1 << 20, maxBytes: 2 ** 30 }), new KeyHash(1, 2), { shard, shardCount, databaseCount: 16 }, undefined, cold?.[shard]));
+      new Keyspace(Arena.create({ initialBytes: 1 << 20, maxBytes: 2 ** 30 }), new KeyHash(1, 2), { shard, shardCount, databaseCount: 16 }, options.limits, cold?.[shard]));
     for (const keyspace of this.keyspaces) keyspace.format();
     this.logs = shards.map(() => EffectLog.create(logBytes, this.logControl));
     if (logged) for (const log of this.logs) log.switchFile(1, 1);
