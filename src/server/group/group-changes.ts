@@ -185,6 +185,8 @@ export class GroupChanges {
       await this.#untilDrained(() => ((sync.primary?.lags()[successor] ?? 0) === 0 || this.#isGone(successor))
         && doors.each('endTimedWaits').every((count) => count === 0) && !doors.each('isAnswering').includes(true));
       await disk.unlessHeld(group.handover!.noteStreamEnds());
+      // A roster that is told only after the resignation would void the successor's election.
+      await this.#until(() => !member.isEngaged || disk.isStalled, 1);
       if (member.role !== 'leading') return errors.primaryChanged;
       member.resign(successor);
     } finally {

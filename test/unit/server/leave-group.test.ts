@@ -53,3 +53,31 @@ test.each([[['b']], [['c', 'd', 'e']]])('does not wait for an election once %j h
   await changes.leave();
   expect([resign.mock.calls, failed]).toEqual([[['b']], stopped]);
 });
+
+test('resigns only once the roster that it is saving can be told', async () => {
+  const host = {
+    clock: { uptimeMs: () => 0 },
+    config: { values: { 'group-timeout': 1000 } },
+    disk: { unlessHeld: () => setImmediate(() => (member.isEngaged = false)) },
+    door: { pause: { begin() {}, end() {} } },
+    doors: { each: () => [] },
+    logger: { notice() {} },
+  } as never;
+  const members = [
+    { name: 'a', isReachable: true },
+    { name: 'b', role: 'replica', isInSync: true, isReachable: true },
+  ];
+  const view = { me: 'a', state: 'leading', members };
+  const savingAtResignation: boolean[] = [];
+  const resign = (name: string): void => {
+    savingAtResignation.push(member.isEngaged);
+    Object.assign(view, { primary: { name } });
+  };
+  const member = { role: 'leading', isEngaged: true, resign };
+  const changes = new GroupChanges(host, {
+    group: { view: () => view, handover: { announce() {}, noteStreamEnds() {} } },
+    member,
+    replication: { sync: {}, history: { offset: 0 } },
+  } as never);
+  expect([await changes.handOver(undefined), savingAtResignation]).toEqual([undefined, [false]]);
+});
