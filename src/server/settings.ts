@@ -57,8 +57,10 @@ export function followSettings({ node, services, slotStatistics, keyWindows }: C
     node.setting(Setting.evictionPolicy, evictionPolicies.findIndex(({ name }) => name === policy));
   });
   follow(['database-maxmemory'], (values) => limitDatabases(node, values));
-  follow(['replica-ignore-maxmemory'], (values) => {
-    node.setting(Setting.replicaEvicts, Number(!values['replica-ignore-maxmemory']));
+  follow(['replica-ignore-maxmemory', 'group'], (values) => {
+    // It would count as in sync, and could be elected without the keys.
+    const needsAllKeys = values.group.length > 0 || values['sync-replication'] === 'yes';
+    node.setting(Setting.replicaEvicts, Number(!values['replica-ignore-maxmemory'] && !needsAllKeys));
   });
   follow(['maxmemory', 'maxmemory-policy', 'database-maxmemory', 'value-compression'], () => {
     applyLimits({ control: node.pool.control, keyspaces: node.pool.keyspaces, clock: node.clock });

@@ -1,4 +1,5 @@
 /** What waits for replicas in a group, with real processes. No timeout is ever reached here. */
+import { randomBytes } from 'node:crypto';
 import { beforeAll, expect, it } from 'vitest';
 import { sized } from '../support/long-run.ts';
 import { ReplyError } from '../support/resp-reply.ts';
@@ -14,6 +15,9 @@ beforeAll(async () => {
 });
 
 const callsOf = async (server: Server, command: string) => Number(new RegExp(`cmdstat_${command}:calls=(\\d+)`).exec(await ask(server, 'INFO', 'commandstats') as string)?.[1] ?? 0);
+
+const figure = async (server: Server, name: string) =>
+  Number(new RegExp(`\\n${name}:(\\d+)`).exec(await ask(server, 'INFO') as string)![1]);
 
 /** Returns what tells whether the promise has settled. */
 function watch<T>(promise: Promise<T>) {
@@ -131,6 +135,19 @@ it('does not wait for a replica that is not eligible, nor for one outside the gr
   await outsider.kill();
   await ask(third, 'CONFIG', 'SET', 'sync-eligible', 'yes');
   await settled([primary, replica, third]);
+});
+
+it('leaves eviction to the primary, whatever the file of a replica says', async () => {
+  await ask(replica, 'CONFIG', 'SET', 'replica-ignore-maxmemory', 'no');
+  const client = await connect(primary);
+  await client.pipeline(Array.from({ length: 2000 }, (_, i) => ['SET', `cached:${i}`, randomBytes(4000), 'EX', 3600]));
+  const limit = await figure(primary, 'used_memory') - 4_000_000;
+  await client.call('CONFIG', 'SET', 'maxmemory-policy', 'volatile-random', 'maxmemory', limit);
+  await until('the primary has evicted', async () => await figure(primary, 'used_memory') <= limit);
+  await client.call('CONFIG', 'SET', 'maxmemory', 0);
+  expect(await figure(primary, 'evicted_keys')).toBeGreaterThan(0);
+  expect(await figure(replica, 'evicted_keys')).toBe(0);
+  client.close();
 });
 
 it('hands the role over without a full sync, on GROUP FAILOVER and on SIGTERM', async () => {
