@@ -30,8 +30,6 @@ export const directReplyBytesMax = 16 * 1024;
 export const writesPerHoldMax = 64;
 /** With an AOF, a run of at least so many commands may be queued instead. */
 export const pipelineCommandsMin = 4;
-/** It is once its turn has so many commands of such runs for each shard. */
-export const queuedPerShardMin = 8;
 /** Memory up to this size is kept for the next part. */
 export const partKeptBytes = 256 * 1024;
 /** A shared batch takes no further client once it has so many commands, which stay in the processor's cache. */

@@ -53,7 +53,7 @@ export class DoorFigures {
   }
 
   isRunning(door: number): boolean {
-    return door === 0 || this.ofDoors[door]![Figure.isRunning] === 1;
+    return door === 0 || this.ofDoors[door]?.[Figure.isRunning] === 1;
   }
 
   largest(figure: Figure): number {

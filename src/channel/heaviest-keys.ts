@@ -6,6 +6,7 @@
  *
  * Weights are handed over in `weight`, since a fraction that is an argument may be put on the JavaScript heap.
  */
+import { compareBytes } from '../base/compare-bytes.ts';
 import { copyBytes } from '../base/copy-bytes.ts';
 import type { Layout } from './layout.ts';
 
@@ -91,9 +92,7 @@ export class HeaviestKeys {
 
   #isNamed(entry: number, bytes: Uint8Array, offset: number, length: number): boolean {
     if (this.#lengths[entry] !== length) return false;
-    const at = entry * nameBytesMax;
     const kept = Math.min(length, nameBytesMax);
-    for (let i = 0; i < kept; i++) if (this.#names[at + i] !== bytes[offset + i]) return false;
-    return true;
+    return compareBytes(this.#names, entry * nameBytesMax, kept, bytes, offset, kept) === 0;
   }
 }

@@ -1,6 +1,6 @@
 /**
  * Every record that crosses between a door and a shard, word by word (int32; word 0 is the ring's own length). Each door has a lane to each
- * shard: one ring for requests and one for replies. docs/internals/execution.md explains batches, parts and runs.
+ * shard: one ring for requests and one for replies. docs/internals/queues.md explains batches, parts and runs.
  *
  * Request: one shard's part of a batch
  *   1  PartState

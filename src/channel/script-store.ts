@@ -15,7 +15,6 @@
  */
 import { assert } from '../base/assert.ts';
 import { scriptRecordsBytes } from '../base/capacities.ts';
-import { copyOf } from '../base/copy-bytes.ts';
 import { crypto } from '../base/lazy-modules.ts';
 import { ArgumentCache } from './argument-cache.ts';
 import { FunctionStore, latin1Of } from './function-store.ts';
@@ -167,17 +166,17 @@ export class ScriptStore {
 
   /** Returns the traits of the script whose digest lies in these bytes, or 0 if there is none. */
   traitsAt(bytes: Uint8Array, offset: number, length: number): number {
-    return this.#factsOfDigest(bytes, offset, length)?.traits ?? 0;
+    return this.#factsAt(bytes, offset, length, false)?.traits ?? 0;
   }
 
   /** Returns the traits of the script whose text lies in these bytes, or 0 if nobody has evaluated it yet. */
   traitsOfText(bytes: Uint8Array, offset: number, length: number): number {
-    return this.#factsOfText(bytes, offset, length)?.traits ?? 0;
+    return this.#factsAt(bytes, offset, length, true)?.traits ?? 0;
   }
 
   /** Notes a use of the script whose text, or else digest, lies in these bytes. Returns whether it is here. */
   noteUseOf(bytes: Uint8Array, offset: number, length: number, isText: boolean): boolean {
-    const facts = isText ? this.#factsOfText(bytes, offset, length) : this.#factsOfDigest(bytes, offset, length);
+    const facts = this.#factsAt(bytes, offset, length, isText);
     if (facts !== undefined) this.noteUse(facts.useSlot);
     return facts !== undefined;
   }
@@ -302,26 +301,14 @@ export class ScriptStore {
     });
   }
 
-  #factsOfDigest(bytes: Uint8Array, offset: number, length: number): CallFacts | undefined {
-    this.#traitsByDigest.follow(this.generation, this.#words[changesWord]!);
-    const known = this.#traitsByDigest.find(bytes, offset, length);
+  #factsAt(bytes: Uint8Array, offset: number, length: number, isText: boolean): CallFacts | undefined {
+    const cache = isText ? this.#traitsByText : this.#traitsByDigest;
+    cache.follow(this.generation, this.#words[changesWord]!);
+    const known = cache.find(bytes, offset, length);
     if (known !== undefined) return known;
-    const digest = latin1Of(bytes, offset, length).toLowerCase();
-    return this.#keepFacts(this.#traitsByDigest, bytes.subarray(offset, offset + length), digest);
-  }
-
-  #factsOfText(bytes: Uint8Array, offset: number, length: number): CallFacts | undefined {
-    this.#traitsByText.follow(this.generation, this.#words[changesWord]!);
-    const known = this.#traitsByText.find(bytes, offset, length);
-    if (known !== undefined) return known;
-    // What Node hashes must not be shared memory.
-    const text = copyOf(bytes, offset, offset + length);
-    return this.#keepFacts(this.#traitsByText, text, crypto().hash('sha1', text, 'hex'));
-  }
-
-  #keepFacts(cache: ArgumentCache<CallFacts>, argument: Uint8Array, digest: string): CallFacts | undefined {
-    const facts = this.#factsOf(digest);
-    if (facts !== undefined) cache.set(argument, 0, argument.length, facts);
+    const argument = latin1Of(bytes, offset, length);
+    const facts = this.#factsOf(isText ? digestOf(argument) : argument.toLowerCase());
+    if (facts !== undefined) cache.set(bytes, offset, length, facts);
     return facts;
   }
 

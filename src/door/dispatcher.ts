@@ -24,7 +24,7 @@ import type { CommonParts } from './common-parts.ts';
 import { Behind, type Deliveries } from './deliveries.ts';
 import type { DoorAudit } from './door-audit.ts';
 import type { Judge } from './judge/judge.ts';
-import { goesToShard, needsMainThread, needsOnlyShards } from './judge/main-commands.ts';
+import { goesToShard, needsMainThread } from './judge/main-commands.ts';
 import { Outcome, type Verdict } from './judge/outcome.ts';
 import type { LocalCommands } from './local-commands.ts';
 import type { MemoryGate } from './memory-gate.ts';
@@ -45,8 +45,6 @@ import type { Step } from './transactions/transaction.ts';
 
 /** Holds 1 for each command that subscribes to channels. */
 const subscribes = Uint8Array.from(rows, (row) => Number('listening' in row && 'channels' in row));
-/** Holds 1 for each command that any door answers at once, and after which a plain client is still plain. */
-const onlyAnswers = Uint8Array.from(rows, (row, id) => Number('changesNothing' in row && needsMainThread[id] === 0));
 
 export interface DispatcherParts extends CommonParts {
   readonly checks: Checks;
@@ -109,7 +107,7 @@ export class Dispatcher {
       at = pipelines.execute(session, bytes, at, end);
       if (at === end || !this.mayExecute(session)) break;
       if (pipelines.hasUsedQuota) continue;
-      const status = pipelines.isParsed ? ParseStatus.Complete : parser.parseNext(bytes, at, end);
+      const status = parser.parseNext(bytes, at, end);
       if (status === ParseStatus.Incomplete) break;
       if (status === ParseStatus.Failed) {
         session.failure = parser.failure;
@@ -155,10 +153,6 @@ export class Dispatcher {
     this.#send.unwatch(session);
   }
 
-  unwatch(session: Session): void {
-    this.#router.unwatch(session);
-  }
-
   #begin(session: Session, context?: number): void {
     this.#router.runsReason = Reason.none;
     const arePlain = this.#checks.arePlain && session.plainContext >= 0;
@@ -172,7 +166,7 @@ export class Dispatcher {
   }
 
   #execute(session: Session, request: Request): void {
-    const outcome = this.#judge.judge(session, request, this.#checks.arePlain);
+    const outcome = this.#judge.judge(session, request);
     if (this.#memoryGate?.holds(session, request, outcome) === true) return this.#hold(session, request, Wait.memory);
     this.#audit?.note(session, request, outcome, this.#judge.verdict);
     if (outcome !== Outcome.shard) return this.#carryOut(session, request, outcome);
@@ -199,10 +193,6 @@ export class Dispatcher {
   #carryOutForClient(session: Session, request: Request, outcome: Outcome): void {
     const checks = this.#checks;
     if (outcome !== Outcome.door && checks.arePlain) return this.#act(session, request, outcome);
-    if (checks.arePlain && onlyAnswers[request.id] === 1) {
-      this.#send.closeRun();
-      if (session.replies.isSettled) return this.#parts.local.execute(session, request);
-    }
     checks.dropClient(session);
     this.#act(session, request, outcome);
     return checks.beginClient(session);
@@ -246,10 +236,6 @@ export class Dispatcher {
   #sendByKeys(session: Session, request: Request, outcome: Outcome): void {
     const { shards } = this.#judge.verdict.homes;
     const router = this.#router;
-    if (outcome === Outcome.shards && needsOnlyShards[request.id] === 1) {
-      const wait = router.route(session, request, request, shards, 0);
-      return wait === Wait.nothing ? this.#endOneCommand(session) : this.#hold(session, request, wait);
-    }
     const { sessionArgument, mayWait, mayTakeLong, leavesWatches, awaitsFreeing } = rows[request.id] as ShardCommand;
     if (awaitsFreeing !== undefined && this.#parts.services.main !== undefined) {
       // A flush that is short frees its memory at once. The main thread waits for the end of any other.

@@ -88,6 +88,7 @@ export class Door {
   onChange: (isStricter: boolean) => void = () => {};
   readonly #defects: ClientDefects;
   readonly #dispatcher: Dispatcher;
+  readonly #router: Router;
   readonly #agenda = new Agenda(() => this.planTurn());
   readonly #turn: Turn;
 
@@ -142,7 +143,7 @@ export class Door {
     };
     const throttle = this.throttle = new Throttle(common);
     const monitors = this.monitors = new Monitors(common);
-    const router = new Router(common, monitors);
+    const router = this.#router = new Router(common, monitors);
     const local = this.local = new LocalCommands(common);
     const alone = this.alone = new LoneTransaction({
       ...common, local, monitors,
@@ -322,7 +323,7 @@ export class Door {
 
   /** Ends all watches of a client. */
   unwatch(session: Session): void {
-    this.#dispatcher.unwatch(session);
+    this.#router.unwatch(session);
   }
 
   /**

@@ -31,12 +31,6 @@ export const passesReplyGate = Uint8Array.from(rows, (row, id) =>
 /** Rows have so many shapes that it is slow to read this from them. */
 const isForAnyDoorOf = rows.map(isForAnyDoor);
 
-/** Of the commands that only answer, one in so many is timed: two readings of the clock take longer than the command. */
-const timedOneIn = 16;
-const notTimed = -1;
-/** Such a command has at most so many bytes. A time above this is not assumed for the next ones. */
-const [untimedBytesMax, untimedUsMax] = [256, 2];
-
 export class LocalCommands {
   readonly patience: Patience;
   readonly #parts: CommonParts;
@@ -44,9 +38,6 @@ export class LocalCommands {
   readonly #errorReply = new ReplyWriter(this.#errorSink);
   readonly #replies: ReplyWriter[] = [];
   readonly #queuedReplies = Buffer.from(queuedReply.repeat(directRunCommandsMax));
-  /** For each command, the time of its last timed call, and how many further calls count with that. */
-  readonly #lastUs = new Float64Array(rows.length);
-  readonly #untimedCounts = new Uint8Array(rows.length);
 
   constructor(parts: CommonParts) {
     this.#parts = parts;
@@ -55,11 +46,8 @@ export class LocalCommands {
 
   /** Executes a command; what the client sends next waits until it has ended. */
   execute(session: Session, request: Request): void {
-    const isTimed = this.#untimedCounts[request.id] === 0 || request.next - request.at > untimedBytesMax;
-    if (isTimed) session.lastInteractionMs = this.#parts.clock.now();
-    else this.#untimedCounts[request.id]!--;
-    const fromMs = isTimed ? session.lastInteractionMs : notTimed;
-    const call = this.#callOf(session, request, session.lastInteractionMs);
+    const fromMs = (session.lastInteractionMs = this.#parts.clock.now());
+    const call = this.#callOf(session, request, fromMs);
     const { asking } = session.modes;
     session.modes.asking = false;
     session.commandCount++;
@@ -214,12 +202,9 @@ export class LocalCommands {
   }
 
   #finish(call: AnyDoorCall, fromMs: number, take: (call: AnyDoorCall) => void): void {
-    const { id, reply } = call;
-    if (fromMs !== notTimed) {
-      const us = (this.#lastUs[id] = Math.max(0, this.#parts.clock.now() - fromMs) * 1000);
-      this.#untimedCounts[id] = factsOf[id]!.changesNothing === true && us <= untimedUsMax ? timedOneIn - 1 : 0;
-    }
-    this.#parts.services.onDoorCommand(call.session as Session, call, this.#lastUs[id]!);
+    const { reply } = call;
+    const us = Math.max(0, this.#parts.clock.now() - fromMs) * 1000;
+    this.#parts.services.onDoorCommand(call.session as Session, call, us);
     take(call);
     (reply.sink as BufferSink).clear();
     if (this.#replies.length < pooledReplies) this.#replies.push(reply);

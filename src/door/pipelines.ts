@@ -38,9 +38,7 @@ export interface PipelineParts extends Pick<CommonParts, 'links' | 'services'> {
 }
 
 export class Pipelines {
-  /** Whether the command at which `execute` has ended is parsed already, in the request of the client's parser. */
-  isParsed = false;
-  /** Why that command cannot be direct, if it has been tried. */
+  /** Why the command at which `execute` has ended cannot be direct, if it has been tried. */
   reason: Reason = Reason.none;
   /** Whether `execute` has spent credit or prefetched values, so that the next command may have to wait for more. */
   hasUsedQuota = false;
@@ -82,7 +80,7 @@ export class Pipelines {
   execute(session: Session, bytes: Uint8Array, start: number, end: number): number {
     const run = this.#run;
     let at = start;
-    this.isParsed = this.hasUsedQuota = false;
+    this.hasUsedQuota = false;
     this.reason = Reason.none;
     if (run === undefined || !session.parser.isIdle) return at;
     if (session.transaction !== undefined) return this.#goOnWithTransaction(session, bytes, start, end);
@@ -93,10 +91,10 @@ export class Pipelines {
       at = this.#gather(session, bytes, at, end);
       isFull = run.isFull;
       // A command of several shards, or of none, would have to wait for the queued ones before it.
-      if ((isFull || at === end) && this.#isBetterQueued(session, run, end - at)) this.reason = Reason.pipeline;
+      if ((isFull || at === end) && this.#isBetterQueued(session, run)) this.reason = Reason.pipeline;
       else if (this.#executeRun(session, run)) continue;
       if (!run.isOver) at = run.steps[run.next]!.parsed.at;
-      isFull = this.isParsed = false;
+      isFull = false;
     }
     return at;
   }
@@ -112,21 +110,15 @@ export class Pipelines {
 
   /** Fills the run, and returns where its steps end. */
   #gather(session: Session, bytes: Uint8Array, start: number, end: number): number {
-    const { parser } = session;
     const run = this.#run!;
     const { arePlain } = this.#checks;
     const countMax = arePlain ? directRunCommandsMax : this.#quotaOf(session);
     let at = start;
     while (at < end && run.count < countMax && !run.isFull) {
       const step = run.free;
-      const { parsed } = step;
-      if (!parser.parseWhole(parsed, bytes, at, end)) break;
+      if (!session.parser.parseWhole(step.parsed, bytes, at, end)) break;
       const next = this.#add(session, run, step, arePlain, end);
-      if (next === at) {
-        parser.adopt(parsed);
-        this.isParsed = true;
-        break;
-      }
+      if (next === at) break;
       run.byteCount += next - at;
       at = next;
     }
@@ -259,13 +251,14 @@ export class Pipelines {
   }
 
   /**
-   * With an AOF, a run's hold locks the shards of all its writes, and keeps the other doors out. Once a turn has enough
-   * such pipelines to fill a part for each shard, it queues them, and each part takes only its own shard's lock.
+   * With an AOF, a run's hold locks the shards of all its writes, and keeps the other doors out. So a pipeline is
+   * queued if there are such doors, or if it is deep. Each part then takes only its own shard's lock.
    */
-  #isBetterQueued({ who }: Session, run: DirectRun, bytesBehind: number): boolean {
+  #isBetterQueued({ who }: Session, run: DirectRun): boolean {
     const links = this.#links;
-    if (run.count < pipelineCommandsMin || links.count === 1 || !links.hasAof || who.isInternal) return false;
-    return run.writesShardByShard && links.turnDepth.queues(run.count, (bytesBehind * run.count) / run.byteCount);
+    if (run.count < pipelineCommandsMin || links.count === 1 || who.isInternal) return false;
+    if (!run.isFull && links.door < 2 && !links.control.figures.isRunning(2)) return false;
+    return links.gate.isLogging() && run.writesShardByShard && (links.hasPipelines = true);
   }
 
   /** Returns whether all steps of the run have been executed to their ends. */

@@ -8,7 +8,7 @@
  */
 import { Reason, retriesMax } from '../channel/reasons.ts';
 import { contextFlags, RequestFlag, Trait } from '../channel/records.ts';
-import { queuedCounterOf, type ShardStats, waitedCounterOf } from '../channel/shard-stats.ts';
+import { Counter, queuedCounterOf, type ShardStats, waitedCounterOf } from '../channel/shard-stats.ts';
 import { isShortScript } from '../commands/call/extent.ts';
 import { execId, extentOf } from '../commands/table/table.ts';
 import type { Request } from '../protocol/request.ts';
@@ -123,7 +123,7 @@ export class Router {
   #countSteps(session: Session, count: number, reason: Reason): void {
     const isSuspended = reason === Reason.longScript;
     session.commandCount += count;
-    if (!session.who.isInternal) this.#links.countDirect(isSuspended ? count - 1 : count);
+    if (!session.who.isInternal) this.#stats.add(Counter.directCommands, isSuspended ? count - 1 : count);
     if (isSuspended) this.#count(reason, Wait.nothing);
   }
 
@@ -250,7 +250,7 @@ export class Router {
   #count(cause: Reason, wait: Wait): void {
     const reason = wait === Wait.room ? Reason.room : cause;
     this.#stats.f64[wait === Wait.nothing ? queuedCounterOf(reason) : waitedCounterOf(reason)]! += 1;
-    if (wait === Wait.nothing) this.#links.noteQueued();
+    if (wait === Wait.nothing) this.#stats.add(Counter.queuedCommands, 1);
   }
 }
 

@@ -67,6 +67,9 @@ export class KeysAhead {
   readonly #versions: ShardVersions;
   #inHand = 0;
   #shift = 0;
+  /** The number of keys to fetch, and the hash of the last. Consecutive commands often have the same key. */
+  #fetchCount = 0;
+  #lastHash = 0;
 
   constructor(keyspaces: readonly Keyspace[], versions: ShardVersions) {
     this.#versions = versions;
@@ -100,7 +103,7 @@ export class KeysAhead {
   }
 
   clear(): void {
-    this.length = this.next = 0;
+    this.length = this.next = this.#fetchCount = 0;
   }
 
   add(slot: number, bytes: Uint8Array, offset: number, length: number): KeyAhead {
@@ -109,6 +112,9 @@ export class KeysAhead {
     key.keyspace = keyspace;
     key.slot = slot;
     key.hash = keyspace.hashOf(bytes, offset, length);
+    if (key.hash === this.#lastHash && this.#fetchCount > 0) return key;
+    this.#lastHash = key.hash;
+    this.#fetchCount++;
     key.db = this.db;
     key.version = this.#versions.versionOf(keyspace.shard);
     return key;
@@ -132,7 +138,7 @@ export class KeysAhead {
   fetch(): void {
     const { keys, length } = this;
     // A single key has no misses to overlap.
-    if (length < 2) return;
+    if (this.#fetchCount < 2) return;
     this.#versions.fence();
     for (let at = 0; at < length; at++) {
       const key = keys[at]!;

@@ -111,15 +111,6 @@ export class RequestParser {
     return at <= end;
   }
 
-  /** Makes the result of `parseWhole` the current command. */
-  adopt({ args, argc, bytes, at, next }: Request): void {
-    const { request } = this;
-    while (argc * 2 > request.args.length) this.#grow();
-    for (let i = 0; i < argc * 2; i++) request.args[i] = args[i]!;
-    request.argc = argc;
-    this.#complete(bytes, at, next);
-  }
-
   /** Reads a command from `bytes[start, end)`. */
   parseNext(bytes: Uint8Array, start: number, end: number): ParseStatus {
     if (this.#expected === 0) {

@@ -56,11 +56,6 @@ export class Accounting {
     this.nowMs = this.#partsFromMs = this.#parts.clock.now();
   }
 
-  /** Goes on from another shard's last reading, which this thread has just taken. */
-  continueFrom(other: Accounting): void {
-    this.nowMs = this.#partsFromMs = other.nowMs;
-  }
-
   /**
    * Has to be called before a run's commands. On a worker a quick command may meet a large value, so there only those
    * of a primary's stream share their time.

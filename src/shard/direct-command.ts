@@ -1,7 +1,4 @@
 /** What a door and a shard tell each other of the commands of one hold (hold.ts), mostly one. One object serves all holds. */
-import { empty } from '../base/empty.ts';
-import type { Sequence } from '../channel/sequence.ts';
-import type { EffectWriter } from '../effects/effect-writer.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 
 export class DirectCommand {
@@ -45,23 +42,4 @@ export class DirectCommand {
   /** RunEnd bits. */
   end = 0;
   hasMessages = false;
-  /** For commands that share a reading of the clock, this is an estimate. */
-  tookUs = 0;
-
-  /** Makes this tell of a read in an idle shard whose log has nothing to save. */
-  describeSavedRead(isLogged: boolean, sequence: Sequence, shard: number): void {
-    this.place = sequence.sharedPlace;
-    this.isLogged = isLogged;
-    this.loggedPlace = sequence.placeOf(shard);
-    this.isMarked = this.hasMessages = false;
-    empty(this.logged);
-  }
-
-  /** Takes the shards out of `logged` whose files have all effects so far. Their locks are held. */
-  keepUnsaved(writers: readonly EffectWriter[]): void {
-    const { logged } = this;
-    let count = 0;
-    for (let i = 0; i < logged.length; i++) if (!writers[logged[i]!]!.log.isSaved) logged[count++] = logged[i]!;
-    while (logged.length > count) logged.pop();
-  }
 }

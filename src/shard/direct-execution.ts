@@ -61,7 +61,7 @@ export class DirectExecution implements Admission {
     this.#hold = new Hold(holdParts);
     this.command = this.#hold.command;
     this.bound = this.#hold.bound;
-    this.#plain = new PlainHold(holdParts, this.command, this.bound);
+    this.#plain = new PlainHold(holdParts, this.#hold);
     this.#hasColdTier = shard.cold !== undefined;
     this.#control = parts[0]!.control;
     this.#shard = shard;

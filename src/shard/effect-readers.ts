@@ -1,6 +1,6 @@
 /** Who reads along what commands do to keys, at the moment: nobody, mostly, and then effects go straight to their log. */
 import type { NewsWriter } from '../channel/news.ts';
-import type { Effects } from '../effects/effects.ts';
+import { type Effects, noEffects } from '../effects/effects.ts';
 import { type EffectReader, SharedEffects } from '../effects/shared-effects.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { KeyNews } from './key-news.ts';
@@ -36,6 +36,13 @@ export class EffectReaders {
   /** Whether somebody reads the changes of all shards: subscribers, caching clients or indexes. */
   get areSomeForAll(): boolean {
     return this.#keyNews.isWanted || !this.#parts.control.definitions.isEmpty;
+  }
+
+  /** The effects for these shards if there is no log and no reader. */
+  none(shards: readonly number[]): Effects {
+    this.#hasWatches = this.hasWaiters = this.keepsKeys = false;
+    for (let i = 0; i < shards.length; i++) this.#parts.keyspaces[shards[i]!]!.newKeys = undefined;
+    return noEffects;
   }
 
   /** The effects into which commands over these shards write: they lead to `log`, past everybody who wants to read them. */

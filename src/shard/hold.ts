@@ -90,6 +90,8 @@ export class Hold {
   #hasMoved = false;
   #sharedFlags = 0;
   #effectCount = 0;
+  /** Whether the hold's writes go to the AOF, replicas, indexes or taps. */
+  #hasLogs = false;
   /** How many commands of a run such a wide hold takes. It falls when other doors are in the way. */
   #width: number = writesPerHoldMax;
   /** Whether a repeated script need not check each shard. No script can add what `needsNoChecks` rules out. */
@@ -141,7 +143,7 @@ export class Hold {
       this.#shard.continueDirectOn(shard);
       this.#enterContext(this.#core.readers.hasWaiters);
     }
-    this.#keepTime(shards);
+    this.keepTime(shard);
     const isShort = hasShared
       ? this.bound.admitsRead(this.#call, this.#sharedFlags)
       : this.#isShort(this.#flags.compute(shard, this.#call.db));
@@ -155,7 +157,7 @@ export class Hold {
     const { command } = this;
     const locks = this.#locks;
     let use = this.#useOfCall();
-    command.isSuspended = command.isRepeat = this.#hasMoved = false;
+    command.isRepeat = this.#hasMoved = false;
     command.count = 0;
     this.#isForScript = isScript(this.#call.id);
     this.shards = this.#needed = shards;
@@ -166,7 +168,7 @@ export class Hold {
       // What an earlier attempt has found under its locks holds no more.
       this.#call.foundArgument = 0;
       this.#call.failed = false;
-      const attempt = use === Use.sharedRead ? this.#takeShared(shards) : this.#takeExclusive(shards, use);
+      const attempt = this.#attempt(shards, use);
       if (attempt === Reason.none) break;
       locks.unlockAll();
       command.isRepeat = this.#skipsChecks = false;
@@ -193,9 +195,6 @@ export class Hold {
 
   /** Commits and unlocks, unless a script has been suspended. */
   release(): void {
-    const { command } = this;
-    command.tookUs = command.count * this.#core.accounting.commandUs;
-    if (this.#isForScript) this.bound.addTime(command);
     if (this.#use === Use.sharedRead) this.#endShared();
     else this.#endExclusive();
     this.#use = Use.none;
@@ -219,16 +218,20 @@ export class Hold {
     this.#leastUse = this.#clientsUse;
   }
 
-  #takeShared(shards: readonly number[]): Attempt {
-    const call = this.#call;
+  #attempt(shards: readonly number[], use: Use): Attempt {
+    const isShared = use === Use.sharedRead;
+    if (!this.command.isRepeat) this.#call.hold(shards, 0, shards.length === 1 ? 0 : shards.length);
+    if (!this.#locks.lockAll(this.#needed, isShared ? LockMode.shared : LockMode.exclusive)) return Reason.contention;
+    const flags = (this.#sharedFlags = this.#enterShards());
+    if ((flags & ShardFlag.hasLongCommands) !== 0) return Reason.slowShard;
+    for (let i = 0; i < shards.length; i++) if (!this.keepTime(shards[i]!) && i > 0) i = -1;
+    return isShared ? this.#beginShared(shards, flags) : this.#beginExclusive(shards, use, flags);
+  }
+
+  #beginShared(shards: readonly number[], flags: number): Attempt {
     const { index, stats, callStats = stats } = this.#parts[shards[0]!]!;
     this.#shard.moveToKeys(index, callStats);
-    call.hold(shards, 0, shards.length === 1 ? 0 : shards.length);
-    if (!this.#locks.lockAll(shards, LockMode.shared)) return Reason.contention;
-    const flags = (this.#sharedFlags = this.#flags.enter(shards, call.db));
-    if ((flags & ShardFlag.hasLongCommands) !== 0) return Reason.slowShard;
-    this.#keepTime(shards);
-    if (!this.bound.admitsRead(call, flags)) return Reason.longWork;
+    if (!this.bound.admitsRead(this.#call, flags)) return Reason.longWork;
     if (!this.#control.sequence.sharePlaceIfIdle(shards, this.command, false)) return Reason.contention;
     this.#enterContext(false);
     this.#openCount = shards.length === 1 ? 1 : 0;
@@ -244,32 +247,27 @@ export class Hold {
     this.#parts[shards[0]!]!.stats.countSharedReads(this.#door, command.count, shards.length > 1);
     command.end = 0;
     command.isMarked = command.hasMessages = false;
-    this.#listLogged((this.#sharedFlags & ShardFlag.isLogged) !== 0);
-    if (command.isLogged) command.keepUnsaved(this.#parts[0]!.effectWriters);
+    this.#listLogged((this.#sharedFlags & ShardFlag.isLogged) !== 0, true);
     this.#locks.unlockAll();
   }
 
-  #takeExclusive(shards: readonly number[], use: Use): Attempt {
+  #beginExclusive(shards: readonly number[], use: Use, flags: number): Attempt {
     const { command } = this;
     const { stream, readers, waiters, use: counts } = this.#core;
     const shard = this.#shard.moveTo(this.#parts[shards[0]!]!);
     const call = this.#call;
-    if (!command.isRepeat) call.hold(shards, 0, shards.length === 1 ? 0 : shards.length);
-    if (!this.#locks.lockAll(this.#needed, LockMode.exclusive)) return Reason.contention;
-    const flags = this.#enterShards();
-    if ((flags & ShardFlag.hasLongCommands) !== 0) return Reason.slowShard;
     if (!this.#haveRoom(flags)) return Reason.room;
-    this.#keepTime(shards);
     if (!this.#isShort(flags)) return Reason.longWork;
     empty(command.awaited);
     const hasRivals = use === Use.write && (flags & ShardFlag.hasSpanningWaits) !== 0;
     if (hasRivals && !this.#lockWaitersShards(shards)) return Reason.contention;
-    if (!this.#takePlace(use === Use.write)) return Reason.contention;
+    if (!this.#takePlace(use === Use.write, flags)) return Reason.contention;
     this.#openCount = hasRivals || shards.length > 1 ? 0 : counts.countsAny ? 1 : this.#logCount;
     if (this.#openCount < this.#logCount) this.#locks.wasContended = true;
     if (this.#isAlone(use)) this.#openCount = 0;
     this.#effectCount = shard.jointEffects.count;
-    shard.beginDirect(command);
+    const isSeen = this.#hasLogs || this.#skipsChecks || (flags & ShardFlag.isObserved) !== 0 || readers.areSomeForAll;
+    shard.beginDirect(command, isSeen);
     this.#enterContext(readers.hasWaiters);
     stream.beginRun(call.reply, command.connection, (contextFlags(command.context) & RequestFlag.silent) !== 0);
     waiters.runInHand = command.number;
@@ -279,13 +277,13 @@ export class Hold {
 
   #endExclusive(): void {
     const { command } = this;
-    const { stream, news, commit } = this.#core;
+    const { stream, news, commit, readers } = this.#core;
     const shard = this.#shard;
     const call = this.#call;
     command.end = stream.endDirect(call.reply, command.number, news.length);
     if (movesAllTheTime) moveEagerly(shard.keyspaces[this.#own]!);
     shard.endDirect(command);
-    this.#countHeld(command);
+    this.#countTime();
     command.isSuspended = shard.handover.suspended !== undefined;
     if (command.isSuspended) return;
     if (command.isMarked && shard.jointEffects.count !== this.#effectCount) command.end |= RunEnd.wrote;
@@ -295,9 +293,10 @@ export class Hold {
     }
     command.hasMessages = stream.hasMessages;
     const traits = (this.#use === Use.write ? Trait.writes : 0) | (command.needsRank ? Trait.listener : 0);
-    commit.run(Work.direct, command, traits);
+    const hasReaders = this.#hasLogs || command.hasMessages || command.needsRank || readers.hasWaiters;
+    if (hasReaders) commit.run(Work.direct, command, traits);
     if (command.needsRank) stream.copyRankTo(command);
-    if (command.isLogged) command.keepUnsaved(this.#parts[0]!.effectWriters);
+    if (command.isLogged) this.#listLogged(true, true);
     this.#locks.unlockOrKeep(this.#door);
   }
 
@@ -370,18 +369,14 @@ export class Hold {
 
   /**
    * The commands of a run share a reading of the clock. It is read again after a wait, and if a shard has seen a later
-   * time, which must never go back for a key.
+   * time, which must never go back for a key. Returns false then.
    */
-  #keepTime(shards: readonly number[]): void {
-    const call = this.#call;
+  keepTime(shard: number): boolean {
     const { locks } = this.#control;
-    let isBehind = this.#locks.hasWaited;
-    for (let i = 0; i < shards.length && !isBehind; i++) isBehind = !locks.advanceTime(shards[i]!, call.shortTime);
-    if (!isBehind) return;
-    this.#locks.hasWaited = false;
-    this.#core.accounting.startOver();
-    call.setTime(this.#core.accounting, (contextFlags(this.command.context) & RequestFlag.replay) !== 0);
-    for (let i = 0; i < shards.length; i++) locks.setTime(shards[i]!, call.shortTime);
+    if (!this.#locks.hasWaited && locks.advanceTime(shard, this.#call.shortTime)) return true;
+    this.#shard.readClock((contextFlags(this.command.context) & RequestFlag.replay) !== 0);
+    locks.setTime(shard, this.#call.shortTime);
+    return (this.#locks.hasWaited = false);
   }
 
   /** The call has its database and its time. Mostly the rest of its context is that of the last command. */
@@ -402,7 +397,9 @@ export class Hold {
     this.#core.use.keepDraw();
   }
 
-  #countHeld({ tookUs }: DirectCommand): void {
+  #countTime(): void {
+    const tookUs = this.command.count * this.#core.accounting.commandUs;
+    if (this.#isForScript) this.bound.addTime(Math.ceil(tookUs));
     const needed = this.#needed;
     const parts = this.#parts;
     if (needed.length === parts.length) parts[0]!.stats.f64[Counter.allHeldUs]! += tookUs;
@@ -412,8 +409,10 @@ export class Hold {
   /** Updates this thread's views of the shards, and returns the union of their flags. */
   #enterShards(): number {
     let flags = 0;
-    for (let i = 0; i < this.#logCount && !this.#skipsChecks; i++) {
-      flags |= this.#flags.compute(this.#needed[i]!, this.#call.db);
+    const { db } = this.#call;
+    for (let i = this.#skipsChecks && this.command.isRepeat ? 0 : this.#logCount; i-- > 0;) {
+      // Shards that a script leaves locked keep their old words.
+      flags |= this.#isForScript ? this.#flags.compute(this.#needed[i]!, db) : this.#flags.enter(this.#needed[i]!, db);
     }
     return flags;
   }
@@ -462,30 +461,33 @@ export class Hold {
   }
 
   /** The AOF, replicas and indexes need a place of its own for each write. Other commands only read the counter. */
-  #takePlace(writes: boolean): boolean {
+  #takePlace(writes: boolean, flags: number): boolean {
     const { sequence, rounds, definitions } = this.#control;
     const { effectWriters, index } = this.#parts[this.#shard.index]!;
     const { command } = this;
     const isLogged = effectWriters[index]!.enabled;
     command.isMarked = isLogged && this.#logCount > 1 && writes;
+    const needsPlace = this.isRecorded(index) || rounds.isOn || !definitions.isEmpty;
+    this.#hasLogs = needsPlace || (flags & (ShardFlag.isLogged | ShardFlag.isTapped)) !== 0;
     // A script needs one in case it is suspended.
     const hasPlace =
-      this.isRecorded(index) || rounds.isOn || !definitions.isEmpty || this.#isForScript
+      needsPlace || this.#isForScript
         ? sequence.takePlaceIfIdle(this.#needed, this.#door, command)
         : sequence.sharePlaceIfIdle(this.#needed, command, true);
     this.#listLogged(isLogged);
     return hasPlace;
   }
 
-  #listLogged(isLogged: boolean): void {
+  #listLogged(isLogged: boolean, onlyUnsaved = false): void {
     const { command } = this;
     command.isLogged = isLogged;
     empty(command.logged);
     if (!isLogged) return;
     command.loggedPlace = 0;
     for (let i = 0; i < this.#logCount; i++) {
-      insertSorted(command.logged, this.#needed[i]!);
-      command.loggedPlace = Math.max(command.loggedPlace, this.#control.sequence.placeOf(this.#needed[i]!));
+      const shard = this.#needed[i]!;
+      if (!onlyUnsaved || !this.#parts[shard]!.effectWriters[shard]!.log.isSaved) insertSorted(command.logged, shard);
+      command.loggedPlace = Math.max(command.loggedPlace, this.#control.sequence.placeOf(shard));
     }
   }
 }

@@ -5,6 +5,7 @@
  *
  * It never waits. Where it does not admit a command, nothing has changed, and a full hold is taken instead.
  */
+import { empty } from '../base/empty.ts';
 import type { Control } from '../channel/control.ts';
 import { LockMode, type ShardLocks } from '../channel/shard-locks.ts';
 import { Counter } from '../channel/shard-stats.ts';
@@ -14,12 +15,12 @@ import { flagsOf } from '../commands/table/table.ts';
 import { moveEagerly, movesAllTheTime } from '../keyspace/key-mover.ts';
 import { hasSlowValues } from '../keyspace/read-cold.ts';
 import type { DirectCommand } from './direct-command.ts';
-import type { HoldParts } from './hold.ts';
+import type { Hold, HoldParts } from './hold.ts';
 import type { LockSet } from './lock-set.ts';
 import { ShardFlag, ShardFlags, valueFlags } from './shard-flags.ts';
 import type { ShardParts } from './shard-parts.ts';
 import type { Shard } from './shard.ts';
-import { plainArgcOf, type WorkBound } from './work-bound.ts';
+import { plainArgcOf } from './work-bound.ts';
 
 const none = -1;
 /** What rules out a plain read, and a plain write. */
@@ -49,15 +50,14 @@ export class PlainHold {
   readonly #flags: ShardFlags;
   readonly #shard: Shard;
   readonly #call: Call;
-  readonly #command: DirectCommand;
-  readonly #bound: WorkBound;
+  readonly #hold: Hold;
   #held = none;
   #isShared = false;
   /** The shard's flags, and the number of commands under this hold. */
   #heldFlags = 0;
   #count = 0;
 
-  constructor({ door, parts, shard, locks, run }: HoldParts, command: DirectCommand, bound: WorkBound) {
+  constructor({ door, parts, shard, locks, run }: HoldParts, hold: Hold) {
     this.#door = door;
     this.#control = parts[0]!.control;
     this.#locks = this.#control.locks;
@@ -67,8 +67,7 @@ export class PlainHold {
     this.#flags = new ShardFlags(parts[0]!);
     this.#shard = shard;
     this.#call = shard.call;
-    this.#command = command;
-    this.#bound = bound;
+    this.#hold = hold;
   }
 
   get isTaken(): boolean {
@@ -87,7 +86,7 @@ export class PlainHold {
     } else if (!this.#isShared) {
       this.#heldFlags = this.#flags.afterWrite(shard, call.db, this.#heldFlags);
     }
-    if (this.#lockSet.hasWaited || !this.#locks.advanceTime(shard, call.shortTime)) this.#readClock(shard);
+    this.#hold.keepTime(shard);
     if (this.#isShort()) return ++this.#count > 0;
     this.release();
     return false;
@@ -119,7 +118,7 @@ export class PlainHold {
   #take(shard: number, isShared: boolean): boolean {
     if (!(isShared ? this.takesReads : this.takesWrites)) return false;
     if (!this.#locks.tryLock(shard, isShared ? LockMode.shared : LockMode.exclusive)) return false;
-    const flags = (this.#heldFlags = this.#flags.enterOne(shard, this.#call.db));
+    const flags = (this.#heldFlags = this.#flags.enter(shard, this.#call.db));
     this.#held = shard;
     this.#isShared = isShared;
     this.#count = 0;
@@ -142,10 +141,14 @@ export class PlainHold {
   /** Whether all that the shard has is saved and committed. */
   #isSettled(shard: number, flags: number): boolean {
     const { sequence } = this.#control;
-    const command = this.#command;
+    const { command } = this.#hold;
     const isLogged = (flags & ShardFlag.isLogged) !== 0;
     if (isLogged && !this.#parts[shard]!.effectWriters[shard]!.log.isSaved) return false;
-    command.describeSavedRead(isLogged, sequence, shard);
+    command.place = sequence.sharedPlace;
+    command.isLogged = isLogged;
+    command.loggedPlace = sequence.placeOf(shard);
+    command.isMarked = command.hasMessages = false;
+    empty(command.logged);
     return this.gate.letsLeave(command, this.#alone[shard]!);
   }
 
@@ -165,25 +168,20 @@ export class PlainHold {
 
   #enter(): void {
     this.isEntered = true;
-    this.#shard.beginPlain(this.#command);
+    this.#shard.beginPlain(this.#hold.command);
     // Another thread may have switched on hot keys or slot statistics, for which reads write to their shards.
     if (this.#shard.core.accounting.extras !== 0) this.takesReads = false;
-  }
-
-  #readClock(shard: number): void {
-    this.#lockSet.hasWaited = false;
-    this.#shard.readClock();
-    this.#locks.setTime(shard, this.#call.shortTime);
   }
 
   /** A quick command in a shard of small values is not weighed: `admitsQuick` has counted it with its run. */
   #isShort(): boolean {
     const call = this.#call;
+    const { bound } = this.#hold;
     const flags = this.#heldFlags;
     const isQuick = call.argc <= plainArgcOf[call.id]! && (flags & valueFlags) === 0;
-    if (this.#isShared) return isQuick || this.#bound.admitsRead(call, flags);
+    if (this.#isShared) return isQuick || bound.admitsRead(call, flags);
     if (isQuick && !hasSlowValues(call.keyspaces[this.#held]!)) return true;
-    this.#bound.cold.isPrefetched = false;
-    return this.#bound.admits(call, 0, flags);
+    bound.cold.isPrefetched = false;
+    return bound.admits(call, 0, flags);
   }
 }

@@ -249,14 +249,12 @@ export class Runner {
     const held = this.#held;
     const from = held.length;
     for (let i = 0; i < count; i++) held.push(first.word(requestWord.shards + i));
-    let last: Shard | undefined;
     for (let i = from; i < held.length; i++) {
       const shard = this.#shardAt(held[i]!);
       shard.queue.peek();
       assert(shard.queue.first.place === first.place, 'a multi-shard batch is first in the queues of all its shards');
       shard.queue.take();
-      shard.begin(shard.queue.first, last);
-      last = shard;
+      shard.begin(shard.queue.first);
     }
     coordinator.executeMultiShard();
     for (let i = from; i < held.length; i++) if (held[i] !== coordinator.index) this.#shardAt(held[i]!).end();

@@ -39,14 +39,8 @@ export class ShardFlags {
     this.#effectWriters = effectWriters;
   }
 
-  /** Updates this thread's views of shards whose locks it shares, and returns the union of their words. */
-  enter(shards: readonly number[], db: number): number {
-    let union = 0;
-    for (let i = 0; i < shards.length; i++) union |= this.enterOne(shards[i]!, db);
-    return union;
-  }
-
-  enterOne(shard: number, db: number): number {
+  /** Updates this thread's views of a shard whose lock it has just taken, and returns its word. */
+  enter(shard: number, db: number): number {
     let flags = this.#locks.readersFlags(shard);
     if (flags !== 0 && flags >>> 16 === db) this.#keyspaces[shard]!.arena.refresh();
     else this.#locks.setReadersFlags(shard, (flags = this.compute(shard, db)));
@@ -54,7 +48,7 @@ export class ShardFlags {
     return flags;
   }
 
-  /** Updates this thread's views of a shard whose lock it holds, and returns its word. */
+  /** The same at any time. */
   compute(shard: number, db: number): number {
     const { arena, waits, watches } = this.#keyspaces[shard]!;
     const { enabled, log } = this.#effectWriters[shard]!;

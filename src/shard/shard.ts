@@ -14,7 +14,7 @@ import { Call } from '../commands/call/call.ts';
 import { CommandFlag } from '../commands/table/command.ts';
 import { flagsOf } from '../commands/table/table.ts';
 import type { EffectWriter } from '../effects/effect-writer.ts';
-import { type Effects, noEffects } from '../effects/effects.ts';
+import type { Effects } from '../effects/effects.ts';
 import { JointEffects } from '../effects/joint-effects.ts';
 import { WholeEffects } from '../effects/whole-effects.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
@@ -193,9 +193,9 @@ export class Shard {
   }
 
   /** Gives the call the current time, for whoever looks at commands before they are executed. */
-  readClock(): void {
+  readClock(isReplay = false): void {
     this.#accounting.startOver();
-    this.call.setTime(this.#accounting);
+    this.call.setTime(this.#accounting, isReplay);
   }
 
   // Parts.
@@ -253,13 +253,11 @@ export class Shard {
     return this.queue.pop();
   }
 
-  /** Begins a part. `before` is the shard on which this thread has just worked for the same batch. */
-  begin(part: Part, before?: Shard): void {
+  begin(part: Part): void {
     assert(this.#parts.control.locks.isHeld(this.index), 'a part is executed under the lock of its shard');
     this.#part = part;
     this.takeOver();
-    if (before === undefined) this.#accounting.startOver();
-    else this.#accounting.continueFrom(before.#accounting);
+    this.#accounting.startOver();
     this.#beganMs = this.#accounting.nowMs;
     this.#setBusySince(this.#beganMs);
     if (isMarkedAlone(part) && this.#parts.keyspaces.length === 1) this.#effects.beginLoneBatch();
@@ -321,16 +319,17 @@ export class Shard {
     const { call } = this;
     call.hold(this.#listedShards, 0, 0);
     call.connection = connection;
-    call.effects = noEffects;
-    this.#readers.hasWaiters = this.#readers.keepsKeys = false;
+    call.effects = this.#readers.none(call.participants);
     this.#stream.beginRun(call.reply, connection, false);
     if (this.#context.holds(context)) this.core.executor.begin(false, true);
     else this.#context.enter(context, number);
   }
 
-  /** Prepares the logs for a direct command with exclusive locks. */
-  beginDirect({ place, logged, isMarked, isRepeat }: DirectCommand): void {
+  /** Prepares the logs for a direct command with exclusive locks, if somebody reads its effects. */
+  beginDirect({ place, logged, isMarked, isRepeat }: DirectCommand, isSeen: boolean): void {
     this.#part.place = place;
+    this.#chosenEffects = this.#effects;
+    if (!isSeen) return void (this.call.effects = this.#readers.none(this.call.participants));
     if (logged.length > 1) this.jointEffects.begin(isMarked ? this.#batchId() : 0, logged);
     this.#readers.isUpToDate = isRepeat;
     this.#beginCommand(logged.length > 1 ? this.jointEffects : this.#effects);

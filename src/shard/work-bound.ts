@@ -126,8 +126,8 @@ export class WorkBound {
     return this.#scriptElements + further + call.spanBytes / bytesPerElement <= shortElements;
   }
 
-  addTime({ tookUs }: { readonly tookUs: number }): void {
-    this.#scriptElements += Math.ceil(tookUs * elementsPerUs);
+  addTime(us: number): void {
+    this.#scriptElements += us * elementsPerUs;
   }
 
   /** Returns the bound for the command that the call points at; Infinity if there is none. Nothing changes. */

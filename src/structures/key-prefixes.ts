@@ -7,7 +7,6 @@
  * The prefixes are in the arena's root words, each with the number of its keys. Behind them is room in which the
  * exclusive holder of the shard's lock spells whole keys.
  */
-import { requestViews } from '../base/byte-views.ts';
 import type { Arena } from '../memory/arena.ts';
 import { ROOT_INDEX } from '../memory/layout.ts';
 
@@ -53,12 +52,11 @@ export function countPrefixedKey({ i32 }: Arena, prefix: number, change: number)
   i32[rowOf(prefix) + RowWord.keys]! += change;
 }
 
-/** Whether the key of a record with a prefix is the `length` bytes of `key` from `offset`. */
-export function hasPrefixedKey(arena: Arena, addr: number, key: Uint8Array, offset: number, length: number): boolean {
+/** Whether the key of a record with a prefix is the `length` bytes of `keyView` from `offset`. */
+export function hasPrefixedKey(arena: Arena, addr: number, keyView: DataView, offset: number, length: number): boolean {
   const head = arena.i32[addr * 2]!;
   const prefixBytes = prefixLength(arena, prefixOf(head));
   if (prefixBytes + restLength(head) !== length) return false;
-  const keyView = requestViews.of(key);
   return (
     areEqual(arena.view, addr * 8 + restOffset(head), keyView, offset + prefixBytes, restLength(head)) &&
     areEqual(arena.view, bytesAt(prefixOf(head)), keyView, offset, prefixBytes)
@@ -117,9 +115,11 @@ function bytesAt(prefix: number): number {
 
 /** Begins at the end, where keys differ most. */
 function areEqual(a: DataView, aAt: number, b: DataView, bAt: number, length: number): boolean {
-  let end = length;
-  for (; end >= 4; end -= 4) if (a.getInt32(aAt + end - 4, true) !== b.getInt32(bAt + end - 4, true)) return false;
-  for (; end > 0; end--) if (a.getUint8(aAt + end - 1) !== b.getUint8(bAt + end - 1)) return false;
+  for (let at = length - 4; at > 0; at -= 4)
+    if (a.getInt32(aAt + at, true) !== b.getInt32(bAt + at, true)) return false;
+  // The first word may overlap the second.
+  if (length >= 4) return a.getInt32(aAt, true) === b.getInt32(bAt, true);
+  for (let at = 0; at < length; at++) if (a.getUint8(aAt + at) !== b.getUint8(bAt + at)) return false;
   return true;
 }
 

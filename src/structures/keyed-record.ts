@@ -40,7 +40,7 @@ export function hashOfRecord(arena: Arena, hash: KeyHash, addr: number, head = a
 export function hasKey(arena: Arena, addr: number, key: Uint8Array, offset: number, length: number): boolean {
   const { view } = arena;
   const head = view.getInt32(addr * 8, true);
-  if (isPrefixed(head)) return hasPrefixedKey(arena, addr, key, offset, length);
+  if (isPrefixed(head)) return hasPrefixedKey(arena, addr, requestViews.of(key), offset, length);
   const start = addr * 8 + ((head >>> 16) & 7) * 4;
   const short = head & LONG_KEY;
   if ((short === LONG_KEY ? view.getInt32(start - 4, true) : short) !== length) return false;

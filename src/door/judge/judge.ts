@@ -88,23 +88,14 @@ export class Judge {
     return this.isOverdue || hasLoneTransaction || forwards || this.#refusals.areSome || this.keys.hasGuards;
   }
 
-  /** `isPlain`: the client is ordinary, the door has no guards, and no script holds a shard up (checks.ts). */
-  judge(session: Session, request: Request, isPlain = false): Outcome {
-    const outcome = this.#ofName(session, request);
-    if (outcome !== Outcome.none) return outcome;
-    if (!isPlain || placeOf[request.id] !== Place.shard) {
-      return this.#ofGuards(session, request) || this.#ofPlace(session, request, isPlain);
-    }
-    return this.#ofArity(session, request) ||
-      (session.who.isRestricted ? this.#ofRights(session, request) : Outcome.none) ||
-      (session.transaction === undefined ? Outcome.none : this.#ofOpenTransaction(session, request)) ||
-      this.#ofPlace(session, request, isPlain);
+  judge(session: Session, request: Request): Outcome {
+    return this.#ofName(session, request) || this.#ofGuards(session, request) || this.#ofPlace(session, request);
   }
 
   /**
    * Judges a command for a run (pipelines.ts), or if it `isQueued` for a transaction, and logs no refusal. Returns
    * `shard` or `shards`, `door` for MULTI and `transaction` for its EXEC. With `none`, `judge` has to be asked when the
-   * command's turn has come.
+   * command's turn has come. `isPlain`: the client is ordinary, and the door has no guards (checks.ts).
    */
   forRun(session: Session, request: Request, isPlain: boolean, isQueued: boolean): Outcome {
     if (this.#ofName(session, request) !== Outcome.none) return Outcome.none;
@@ -119,17 +110,17 @@ export class Judge {
     // What a subscriber publishes to itself comes before the reply to its next command.
     if (isMessage && (!session.isOrdinary || !this.#rollCall.letsPass(session, request))) return Outcome.none;
     if (!isPlain && (this.isOverdue || this.#ofDoor(session, request) !== Outcome.none)) return Outcome.none;
-    const outcome = isMessage ? this.#ofPlace(session, request, isPlain) : this.#ofKeys(session, request, isPlain);
+    const outcome = isMessage ? this.#ofPlace(session, request) : this.#ofKeys(session, request, isPlain);
     return outcome <= Outcome.shards ? outcome : Outcome.none;
   }
 
   #ofGuards(session: Session, request: Request): Outcome {
     return (this.isOverdue && !session.wait.isAlone ? this.verdict.wait(Wait.door) : Outcome.none) ||
       this.#ofArity(session, request) ||
-      (session.isOrdinary ? Outcome.none : this.#ofProbation(session, request)) ||
-      (session.isOrdinary && !session.who.isRestricted ? Outcome.none : this.#ofRights(session, request)) ||
-      (session.isOrdinary ? Outcome.none : this.#ofSubscriptions(session, request)) ||
-      (session.transaction === undefined ? Outcome.none : this.#ofOpenTransaction(session, request)) ||
+      this.#ofProbation(session, request) ||
+      this.#ofRights(session, request) ||
+      this.#ofSubscriptions(session, request) ||
+      this.#ofOpenTransaction(session, request) ||
       this.#ofDoor(session, request);
   }
 
@@ -279,14 +270,14 @@ export class Judge {
     return outcome === Outcome.none || outcome === Outcome.shardsDecide ? this.verdict.refuseForNow(request.id, text) : outcome;
   }
 
-  #ofPlace(session: Session, request: Request, isPlain: boolean): Outcome {
+  #ofPlace(session: Session, request: Request): Outcome {
     const { id } = request;
     if (placeOf[id] === Place.door || placeOf[id] === Place.container) {
       if (this.#awaitsDoors(session, request)) return this.verdict.wait(Wait.doors);
       if (goesToShard[id] === 1 && !this.#refusals.isLoading) return this.#ofMessage(session, request);
       return this.keys.ofPause(session, request) || Outcome.door;
     }
-    return id === execId ? this.#ofExec(session) : this.#ofKeys(session, request, isPlain);
+    return id === execId ? this.#ofExec(session) : this.#ofKeys(session, request, false);
   }
 
   #ofKeys(session: Session, request: Request, isPlain: boolean): Outcome {

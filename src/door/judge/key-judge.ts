@@ -8,7 +8,7 @@ import type { ScriptStore } from '../../channel/script-store.ts';
 import { CLUSTER_DOWN, HOLDS, SlotHold, SlotOwner } from '../../cluster/slot-table.ts';
 import { Extent } from '../../commands/call/extent-kinds.ts';
 import { CommandFlag, followsLinks, mayWrite, type ShardCommand } from '../../commands/table/command.ts';
-import { execId, extentOf, flagsOf, Place, placeOf, rows, singleKeyOf } from '../../commands/table/table.ts';
+import { execId, extentOf, flagsOf, Place, placeOf, rows } from '../../commands/table/table.ts';
 import * as clusterErrors from '../../protocol/cluster-errors.ts';
 import { execRejected } from '../../protocol/errors.ts';
 import { readOnlyReplica, writeRefusals } from '../../protocol/replication-errors.ts';
@@ -133,12 +133,6 @@ export class KeyJudge {
   /** Judges the keys of a command that is to be queued, as if it were to be executed now. */
   ofQueued(session: Session, request: Request): Outcome {
     const verdict = this.#verdict;
-    const key = singleKeyOf[request.id]!;
-    if (key > 0 && this.#locks.held === 0) {
-      request.slot = keySlot(request.bytes, request.offset(key), request.length(key));
-      verdict.home = request.slot % this.#shardCount;
-      if (this.situations === undefined || this.situations[request.slot] === 0) return Outcome.none;
-    }
     const outcome = this.locate(session, request);
     const { keys, shards } = verdict.homes;
     verdict.home = keys.length === 0 ? Home.any : shards.length === 1 ? shards[0]! : Home.severalOrUnknown;

@@ -22,9 +22,6 @@ for (const name of ['ping', 'info', 'config|get', 'config|set', 'cluster|slots',
 
 const doorsFacts = ['sessionArgument', 'mayWait', 'mayTakeLong', 'leavesWatches', 'awaitsFreeing'];
 
-/** Holds 1 for each command to which the door adds nothing, and of which it keeps nothing. */
-export const needsOnlyShards = Uint8Array.from(rows, (row) => Number(!doorsFacts.some((fact) => fact in row)));
-
 /** What each command is to a run (door/pipelines.ts). The door adds nothing to a step, and keys tell its shards. */
 export const StepKind = { none: 0, usual: 1, message: 2, blocking: 3, script: 4, watch: 5, multi: 6 } as const;
 
@@ -32,8 +29,8 @@ export const stepKindOf = Uint8Array.from(rows, (row, id) => {
   if (id === multiId) return StepKind.multi;
   if (goesToShard[id] === 1) return StepKind.message;
   if (placeOf[id] !== Place.shard || row.keys.length === 0 || 'route' in row) return StepKind.none;
-  if (needsOnlyShards[id] === 1) return extentOf[id]! < Extent.script ? StepKind.usual : StepKind.script;
   const facts = doorsFacts.filter((fact) => fact in row).join();
+  if (facts === '') return extentOf[id]! < Extent.script ? StepKind.usual : StepKind.script;
   return facts === 'mayWait' ? StepKind.blocking : facts === 'leavesWatches' ? StepKind.watch : StepKind.none;
 });
 

@@ -11,9 +11,7 @@ import type { Sleeper } from '../../base/sleep.ts';
 import { type Control, Setting } from '../../channel/control.ts';
 import { noOwner } from '../../channel/shard-owners.ts';
 import { type BigRequest, Trait } from '../../channel/records.ts';
-import { Counter, type ShardStats } from '../../channel/shard-stats.ts';
 import { type EffectLog, LogWord } from '../../effects/effect-log.ts';
-import type { EffectWriter } from '../../effects/effect-writer.ts';
 import type { LogControl } from '../../effects/log-control.ts';
 import { End } from '../../eviction/freeing.ts';
 import type { MemoryGuard } from '../../eviction/memory-guard.ts';
@@ -32,7 +30,6 @@ import { ReplyGate } from './reply-gate.ts';
 import { ReplyRings } from './reply-rings.ts';
 import type { ShardLink } from './shard-link.ts';
 import { isShortPart } from './short-work.ts';
-import { TurnDepth } from './turn-depth.ts';
 
 /** A shard counts as busy when it has been at one part for so long. */
 const busyAfterMs = 10;
@@ -58,24 +55,21 @@ export class ShardLinks {
   readonly batches: Batches;
   readonly replies: ReplyRings;
   readonly gate: ReplyGate;
-  /** Absent where workers execute everything, or values may be on disk. */
+  /** These are absent where workers execute everything. */
   readonly direct: DirectExecution | undefined;
-  /** Absent where workers execute everything. */
   readonly memory: MemoryGuard | undefined;
   /** The Load of each shard when the first open batch was begun, and whether some had one. */
   readonly loads: Uint8Array;
   hasLoads = false;
-  readonly turnDepth: TurnDepth;
+  /** Whether the open batches have a pipeline. Other clients' commands then join them. */
+  hasPipelines = false;
   /** The execution time of direct commands, since the timer of requests last set it to 0. */
   directUs = 0;
 
   readonly #links: readonly ShardLink[];
   readonly #runner: Runner | undefined;
   readonly #logs: readonly EffectLog[] = [];
-  readonly #effectWriter: EffectWriter | undefined;
   readonly #deferred: DeferredCalls;
-  /** The door's own counters. */
-  readonly #stats: ShardStats | undefined;
   readonly #upkeep: DoorUpkeep | undefined;
   /** The open batches. The shared ones are queued first, so that none stands behind a slow command of the same turn. */
   readonly #shared: Batch[] = [];
@@ -95,7 +89,6 @@ export class ShardLinks {
     this.batches = new Batches(door, control, links.map(({ requests }) => requests));
     this.replies = new ReplyRings(door, control, links.map(({ replies }) => replies), this.batches);
     this.gate = new ReplyGate(door, links, control, logControl, clock);
-    this.turnDepth = new TurnDepth(links.length);
     this.loads = new Uint8Array(links.length);
     const deferred = this.#deferred = new DeferredCalls(control, door);
     this.gate.wakeMain = () => deferred.wakeNow(0);
@@ -109,21 +102,16 @@ export class ShardLinks {
     const shards = links.map((): Shard | undefined => undefined);
     const make = (index: number): Shard => new Shard({ ...parts[index]! }, memory);
     const shardAt = (index: number): Shard => shards[index] ??= make(index);
-    const attend = (shard: number): void => {
-      this.batches.unattended[shard] = 1;
-      this.batches.hasUnattended = true;
-    };
+    const attend = (shard: number): void => this.batches.attend(shard);
     const holds = (shard: number): boolean => this.direct!.locks.held.includes(shard);
     const memory = this.memory = memoryGuardOf(parts[0]!, shardAt, { effectBytesMin, attend, holds });
     const moving = make(0);
     const aloneAt = (index: number): Shard => moving.moveTo(parts[index]!);
     this.#runner = new Runner({ control, deferred, shardAt, aloneAt, isShort: isShortPart });
     this.#upkeep = new DoorUpkeep(parts, aloneAt, this.#runner, effectBytesMin);
-    this.#effectWriter = parts[0]!.effectWriters[0];
     this.#logs = parts[0]!.effectWriters.map(({ log }) => log);
     this.replies.onWorkerRecord = (shard) => deferred.write(this.#logs[shard]!);
-    this.#stats = parts[0]!.callStats ?? parts[0]!.stats;
-    const locks = new LockSet(control, this.#runner, parts[0]!.clock, this.#stats);
+    const locks = new LockSet(control, this.#runner, parts[0]!.clock, parts[0]!.callStats ?? parts[0]!.stats);
     this.direct = new DirectExecution(door, parts, make(0), locks, effectBytesMin);
   }
 
@@ -149,11 +137,6 @@ export class ShardLinks {
 
   get count(): number {
     return this.#links.length;
-  }
-
-  /** With no lock held that is a guess. */
-  get hasAof(): boolean {
-    return this.#effectWriter?.enabled === true;
   }
 
   linkOf(shard: number): ShardLink {
@@ -256,19 +239,9 @@ export class ShardLinks {
     this.#hasExecuted = true;
   }
 
-  countDirect(count: number): void {
-    this.#stats!.f64[Counter.directCommands]! += count;
-  }
-
-  noteQueued(): void {
-    this.turnDepth.noteQueued();
-    this.#stats?.add(Counter.queuedCommands, 1);
-  }
-
   /** Gives the open batches their places, so that whatever is sent next comes behind them. */
   enqueue(): void {
-    this.#knowsBusy = false;
-    this.turnDepth.startOver();
+    this.#knowsBusy = this.hasPipelines = false;
     this.gate.openPlace = Infinity;
     empty(this.#newest);
     for (let i = 0; i < this.#shared.length; i++) this.batches.enqueue(this.#shared[i]!);
@@ -282,7 +255,7 @@ export class ShardLinks {
    * have to wait for slow work, or if they have pipelines, which a command for one shard joins at little cost.
    */
   clearTheWay(shards: readonly number[]): void {
-    if (this.#private.some(isSlow) || (this.turnDepth.hasQueued && shards.length === 1)) return;
+    if (this.#private.some(isSlow) || (this.hasPipelines && shards.length === 1)) return;
     for (let i = 0; i < shards.length; i++) if (this.control.locks.isSlow(shards[i]!)) return;
     this.publish();
   }

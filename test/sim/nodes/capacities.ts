@@ -53,7 +53,6 @@ const small: Record<Exclude<keyof Capacities, keyof typeof reserves>, readonly n
   directReplyBytesMax: [0, 40],
   writesPerHoldMax: [1, 3],
   pipelineCommandsMin: [1, 3],
-  queuedPerShardMin: [1, 2],
   partKeptBytes: [512, 4 * kb],
   sharedCommandsMax: [2, 16],
   sharedBytesMax: [100, 4 * kb],

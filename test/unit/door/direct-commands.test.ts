@@ -73,7 +73,7 @@ describe('a command of idle shards', () => {
     subscriber.send(`GET ${a}`, `INCR ${a}`);
     const client = send(`INCR ${a}`);
     await rig.settle();
-    const counts = [Counter.directCommands, Counter.queuedCommands].map((each) => rig.node.shardStats[0]!.get(each));
+    const counts = [Counter.directCommands, Counter.queuedCommands].map((each) => rig.doorStats[0]!.get(each));
     expect([client.received, counts]).toEqual([':2\r\n', [3, 0]]);
   });
 

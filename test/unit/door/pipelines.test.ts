@@ -276,7 +276,7 @@ describe('a run', () => {
   it('counts as direct commands', () => {
     const { rig, send, a } = open();
     send(...times(100, () => `GET ${a}`));
-    const [stats] = rig.node.shardStats;
+    const [stats] = rig.doorStats;
     expect([stats!.get(Counter.directCommands), stats!.get(Counter.queuedCommands)]).toEqual([100, 0]);
   });
 });

@@ -1,5 +1,6 @@
 /** Which route a command takes, and for which reason. */
 import { expect, it } from 'vitest';
+import { Figure } from '../../../src/channel/door-figures.ts';
 import { Reason, retriesMax } from '../../../src/channel/reasons.ts';
 import { queuedCounterOf, waitedCounterOf } from '../../../src/channel/shard-stats.ts';
 import { DoorRig } from './door-rig.ts';
@@ -7,8 +8,8 @@ import { takeSortAsLong } from '../shard/spy-on-handler.ts';
 
 takeSortAsLong();
 
-function open(logged = false) {
-  const rig = new DoorRig(3, { doorsExecute: true, logged });
+function open(logged = false, doorCount = 1) {
+  const rig = new DoorRig(3, { doorsExecute: true, logged, doorCount });
   const send = async (...lines: string[]) => {
     const client = rig.connect();
     client.send(...lines);
@@ -37,20 +38,16 @@ it('the commands of a deep pipeline have none either', async () => {
   expect(routes()).toEqual({ queued: {}, waited: {} });
 });
 
-it('with an AOF a turn queues pipelines that write, once they fill a part for each shard', async () => {
-  const { rig, routes, a, b } = open(true);
-  const clients = Array.from({ length: 5 }, () => rig.connect());
-  for (const client of clients) client.send(...Array.from({ length: 10 }, (_, i) => `INCR ${i % 2 === 0 ? a : b}`));
-  await rig.settle();
-  expect(routes()).toEqual({ queued: { pipeline: 1, earlierCommands: 29 }, waited: {} });
-});
-
-it('a deep pipeline is queued from its first command, and short ones are direct again after a turn', async () => {
-  const { send, routes, a, b } = open(true);
-  await send(...Array<string>(60).fill(`INCR ${a}`));
-  expect(routes().queued).toEqual({ pipeline: 1, earlierCommands: 59 });
-  for (let turn = 0; turn < 3; turn++) await send(...Array<string>(10).fill(`INCR ${b}`));
-  expect(routes().queued).toEqual({ pipeline: 2, earlierCommands: 68 });
+it.each([
+  [1, 10, {}],
+  [1, 64, { pipeline: 1, earlierCommands: 63 }],
+  [2, 3, {}],
+  [2, 10, { pipeline: 1, earlierCommands: 9 }],
+])('with an AOF and %d I/O threads, a pipeline of %d writes has these queued: %o', async (threads, count, queued) => {
+  const { rig, send, routes, a, b } = open(true, 3);
+  rig.control.figures.ofDoors[2]![Figure.isRunning] = threads - 1;
+  await send(...Array.from({ length: count }, (_, i) => `INCR ${i % 2 === 0 ? a : b}`));
+  expect(routes()).toEqual({ queued, waited: {} });
 });
 
 it.each(['reads', 'MSET', 'MULTI'])('with an AOF a pipeline stays direct if it has %s', async (kind) => {

@@ -90,7 +90,7 @@ it('a worker leaves the short parts behind a slow one to their door, whose next 
   expect([node.shardStats[0]!.get(Counter.batches), control.locks.isSlow(0)]).toEqual([1, false]);
   await rig.settle();
   expect([...behind, await send(`INCR ${a}`)].map(({ received }) => received)).toEqual([':1\r\n', ':2\r\n', ':3\r\n']);
-  expect(node.shardStats[0]!.get(Counter.directCommands)).toBe(1);
+  expect(rig.doorStats[0]!.get(Counter.directCommands)).toBe(1);
 });
 
 describe('a command over several shards, of which one has a slow command', () => {
