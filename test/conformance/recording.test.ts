@@ -1,6 +1,7 @@
 /** The recorded answers fit the scripts, and are what the reference answers where it is installed. */
 import { expect, test } from 'vitest';
 import { isLong } from '../support/long-run.ts';
+import { fromAnswerText, toAnswerText } from './answer-text.ts';
 import { agrees } from './compare.ts';
 import { readRecording } from './recording.ts';
 import { askReference, comparable } from './reference.ts';
@@ -25,5 +26,7 @@ test.runIf(isLong && askable.length > 0)('the reference still answers as recorde
 function differing(script: Script, caseIndex: number, protocol: 2 | 3, answers: readonly Buffer[]): string[] {
   const recorded = readRecording(script)[caseIndex]!.get(protocol)!;
   const { steps } = script.cases[caseIndex]!;
-  return steps.filter((step, i) => !agrees(step.rule, recorded[i]!, answers[i]!)).map((step) => step.line);
+  // An error that a line feed has ended early is read from the recording with CR LF.
+  const asRecorded = answers.map((answer) => fromAnswerText(toAnswerText(answer)));
+  return steps.filter((step, i) => !agrees(step.rule, recorded[i]!, asRecorded[i]!)).map((step) => step.line);
 }
