@@ -225,10 +225,9 @@ export class Keyspace {
    * Puts an entry that is in no table in the place of `old`, which is freed and leaves its access clock; 0 stands for a new key. If
    * it throws ArenaFullError, `fresh` has been freed.
    */
-  install(db: number, slot: number, old: number, fresh: number): void {
+  install(db: number, slot: number, old: number, fresh: number, hash: number = this.hashOfEntry(fresh)): void {
     changeMark.isSet = true;
     const { arena } = this;
-    const hash = this.hashOfEntry(fresh);
     if (old === 0) {
       this.#insert(db, slot, hash, fresh);
       this.#roots.countFlags(db, slot, fresh, 0, arena.i32[fresh * 2]!);
@@ -299,10 +298,9 @@ export class Keyspace {
   }
 
   /** Removes a key and frees its value. */
-  remove(db: number, slot: number, entry: number): void {
+  remove(db: number, slot: number, entry: number, hash: number = this.hashOfEntry(entry)): void {
     changeMark.isSet = true;
     const { arena } = this;
-    const hash = this.hashOfEntry(entry);
     const former = chargeTo(db);
     this.#roots.countFlags(db, slot, entry, arena.i32[entry * 2]!, 0);
     this.candidates.remove(db, entry);

@@ -287,6 +287,11 @@ export class Call extends CallArguments {
     return i < this.#knownEnd ? this.#known(i).slot : this.#keyArguments.of(this, i).slot;
   }
 
+  /** Returns the hash of key argument `i` if it has been fetched ahead. */
+  knownHash(i: number): number | undefined {
+    return i < this.#knownEnd ? this.#known(i).hash : undefined;
+  }
+
   /** Returns the keyspace that key argument `i` belongs to. Throws UndeclaredKeyError, as everything does that looks for a key. */
   keyspaceOf(i: number): Keyspace {
     if (i === 1 && this.#hasOneShard) return this.#ownKeyspace;

@@ -39,7 +39,7 @@ export function findCollectionForWrite(call: Call, i: number, type: number): num
 export function createCollection(call: Call, i: number, type: number): number {
   const keyspace = call.keyspaceOf(i);
   const entry = keyspace.prepare(call.bytes, call.offset(i), call.length(i), type, 'none');
-  keyspace.install(call.db, call.slotOf(i), 0, entry);
+  keyspace.install(call.db, call.slotOf(i), 0, entry, call.knownHash(i));
   call.touch(keyspace, entry);
   return entry;
 }
@@ -47,7 +47,7 @@ export function createCollection(call: Call, i: number, type: number): number {
 /** Removes the key of argument `i` if its value has become empty. No effect: replay removes it as well. */
 export function removeIfEmpty(call: Call, i: number, entry: number): void {
   const keyspace = call.keyspaceOf(i);
-  if (keyspace.kindOf(entry).length(entry) === 0) keyspace.remove(call.db, call.slotOf(i), entry);
+  if (keyspace.kindOf(entry).length(entry) === 0) keyspace.remove(call.db, call.slotOf(i), entry, call.knownHash(i));
 }
 
 /** Throws ArenaFullError unless the shard of key argument `i` can take all arguments. */

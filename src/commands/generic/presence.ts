@@ -72,7 +72,7 @@ function removeKeys(call: Call): void {
   for (let i = 1; i < call.argc; i++) {
     const entry = call.peek(i);
     if (entry === 0) continue;
-    call.keyspaceOf(i).remove(call.db, call.slotOf(i), entry);
+    call.keyspaceOf(i).remove(call.db, call.slotOf(i), entry, call.knownHash(i));
     logDelete(call, i);
     count++;
   }

@@ -71,7 +71,7 @@ export function takeBack(call: Call, found: number, entry: number): void {
 export function finishChange(call: Call, found: number, entry: number): void {
   if (found === 0) {
     const keyspace = call.keyspaceOf(1);
-    keyspace.install(call.db, call.slotOf(1), 0, entry);
+    keyspace.install(call.db, call.slotOf(1), 0, entry, call.knownHash(1));
     call.touch(keyspace, entry);
   }
   settle(call, entry);

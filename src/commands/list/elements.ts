@@ -125,7 +125,7 @@ export function takeElements(call: Call, i: number, entry: number, isLeft: boole
 export function finishRemoval(call: Call, i: number, entry: number): boolean {
   const keyspace = call.keyspaceOf(i);
   const isGone = keyspace.lists.length(entry) === 0;
-  if (isGone) keyspace.remove(call.db, call.slotOf(i), entry);
+  if (isGone) keyspace.remove(call.db, call.slotOf(i), entry, call.knownHash(i));
   else keyspace.lists.settle(entry, true);
   return isGone;
 }
