@@ -1,8 +1,8 @@
 /** Tells whether a part of a batch is short (shard/work-bound.ts), so that a door executes it itself. */
-import { effectBytesMin } from '../../base/capacities.ts';
+import { effectBytesMin, unseenArgumentsMax } from '../../base/capacities.ts';
 import { contextDb, contextFlags, firstCommandOf, RequestFlag, requestWord, runWord, Trait } from '../../channel/records.ts';
 import type { Shard } from '../../shard/shard.ts';
-import { WorkBound } from '../../shard/work-bound.ts';
+import { hasQuickValues, plainArgcOf, WorkBound } from '../../shard/work-bound.ts';
 
 const bound = new WorkBound();
 
@@ -12,6 +12,7 @@ export function isShortPart(shard: Shard): boolean {
   const { traits, i32, u8, bytesOffset } = part;
   if ((traits & (Trait.order | Trait.long | Trait.routed)) !== 0 || !shard.hasRoomForEffects(effectBytesMin)) return false;
   let isShort = true;
+  let unseenCount = 0;
   shard.readClock();
   bound.begin();
   shard.saveWork.begin();
@@ -22,10 +23,14 @@ export function isShortPart(shard: Shard): boolean {
     call.db = contextDb(context);
     bound.cold.isPrefetched = (contextFlags(context) & RequestFlag.prefetched) !== 0;
     call.hold(i32, run + runWord.shards, i32[run + runWord.shardCount]!);
-    for (const { arena } of call.heldKeyspaces()) arena.refresh();
+    let isPlain = true;
+    for (const held of call.heldKeyspaces()) {
+      if (!hasQuickValues(held, call.db) || shard.isTapped(held.shard)) isPlain = false;
+    }
     for (let left = i32[run + runWord.commands]!, at = firstCommandOf(i32, run); left > 0 && isShort; left--) {
       at = call.load(i32, at, u8, bytesOffset + i32[run + runWord.base]!);
-      isShort = bound.admits(call, shard.saveWork.ofNext(call));
+      const isQuick = isPlain && call.argc <= plainArgcOf[call.id]! && (unseenCount += call.argc) <= unseenArgumentsMax;
+      isShort = isQuick || bound.admits(call, shard.saveWork.ofNext(call));
     }
   }
   call.hold(i32, 0, 0);
