@@ -86,6 +86,7 @@ export class IdleCompression {
   readonly #keyspace: Keyspace;
   readonly #control: Control;
   readonly #clock: { now(): number };
+  readonly #onShrunk: (() => void) | undefined;
   readonly #state: Float64Array;
   readonly #found = new AddressList();
   /** Of the move in hand: what a writer has added, or 0 in a turn, and what it may still look at and has to save. */
@@ -93,13 +94,17 @@ export class IdleCompression {
   #creditBytes = 0;
   #owedBytes = 0;
   #nowMs = 0;
+  /** What the running turn has saved. */
+  #turnSavedBytes = 0;
 
-  constructor(keyspace: Keyspace, control: Control, clock: { now(): number }) {
+  /** `onShrunk` is called when turns have freed so much that the pages will hardly be needed again soon. */
+  constructor(keyspace: Keyspace, control: Control, clock: { now(): number }, onShrunk?: () => void) {
     const { arena } = keyspace;
     const first = (arena.rootIndex + stateWord) / 2;
     this.#keyspace = keyspace;
     this.#control = control;
     this.#clock = clock;
+    this.#onShrunk = onShrunk;
     this.#state = arena.f64.subarray(first, first + State.end);
   }
 
@@ -126,7 +131,9 @@ export class IdleCompression {
     if (!this.#move(step, compressionModeOf(this.#control, false))) state[State.turnKeys] = 0;
     state[State.quietBytes] = arena.usedBytes;
     state[State.turnEndMs] = this.#clock.now();
+    if (this.#turnSavedBytes > arena.usedBytes * steadyShareMax) this.#onShrunk?.();
     if (state[State.turnKeys]! > 0) return true;
+    this.#turnSavedBytes = 0;
     this.#settle(state[State.quietKeys]! >= this.#keyCount() ? 1 : settlingShare);
     setTrend(arena, this.#trend(false));
     return false;
@@ -295,8 +302,9 @@ export class IdleCompression {
     if (this.#grownBytes > 0) {
       this.#creditBytes = Math.min(this.#grownBytes, this.#creditBytes + bytes * bytesPerSaved);
       this.#owedBytes -= bytes;
-    } else if (state[State.turnKeys]! < this.#keysOfTurn()) {
-      state[State.turnKeys]! += keysPerGain;
+    } else {
+      this.#turnSavedBytes += bytes;
+      if (state[State.turnKeys]! < this.#keysOfTurn()) state[State.turnKeys]! += keysPerGain;
     }
   }
 

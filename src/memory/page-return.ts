@@ -32,7 +32,7 @@ export class PageReturn {
   /** Gives some pages back if any are due, which all are if it `isUrgent`. Returns true while there are more. */
   step(nowMs: number, isUrgent = false): boolean {
     if (nowMs >= this.#lookAtMs) this.#look(nowMs);
-    if (isUrgent && this.#due <= pagesPerStep) this.#plan(this.#arena.heldFreePages);
+    if (isUrgent && this.#due <= pagesPerStep) this.planAll();
     if (this.#due === 0) return false;
     const giveBack = this.#system();
     const { buffer } = this.#arena;
@@ -43,8 +43,13 @@ export class PageReturn {
     return this.#due > 0;
   }
 
+  /** Makes all pages due that are free now. */
+  planAll(): void {
+    this.#plan(this.#arena.heldFreePages);
+  }
+
   #look(nowMs: number): void {
-    this.#plan(this.#arena.takeLeastFree());
+    this.#plan(Math.max(this.#due, this.#arena.takeLeastFree()));
     this.#lookAtMs = nowMs + periodMs;
     const { usedBytes, buffer } = this.#arena;
     if (usedBytes === this.#seenBytes && usedBytes !== this.#restedBytes) {

@@ -1,5 +1,5 @@
 /** What reads and writes do to compressed values. No background work is done in these tests. */
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { burstMarginBytes, plainMarginBytes } from '../../../src/base/capacities.ts';
 import { Random } from '../../../src/base/random.ts';
 import { Setting } from '../../../src/channel/control.ts';
@@ -25,9 +25,11 @@ function open(shardCount = 2) {
   const sum = (each: (keyspace: (typeof keyspaces)[number]) => number) =>
     keyspaces.reduce((all, one) => all + each(one), 0);
   const client = rig.connect();
-  function turn(seconds: number): void {
+  function turn(seconds: number, onShrunk?: () => void): void {
     rig.nowMs += seconds * 1000;
-    for (const keyspace of keyspaces) new IdleCompression(keyspace, control, rig.door.links.clock).step(endlessStep);
+    for (const keyspace of keyspaces) {
+      new IdleCompression(keyspace, control, rig.door.links.clock, onShrunk).step(endlessStep);
+    }
   }
   return {
     settings,
@@ -165,6 +167,17 @@ it.each([
   await pushes(50);
   expect(savedBytes()).toBeGreaterThan(0);
   expect(savedBytes()).toBeLessThan(100 * text.length);
+});
+
+it('has the pages returned at once when a turn has freed much of a shard', async () => {
+  const { ask, turn, count } = open(1);
+  const onShrunk = vi.fn<() => void>();
+  await ask(`SET k ${text}`, ...numbers(4000));
+  turn(10, onShrunk);
+  expect([count(), onShrunk.mock.calls.length]).toEqual([1, 0]);
+  await ask(...Array.from({ length: 1000 }, (_, i) => `SET k${i} ${text}`));
+  turn(10, onShrunk);
+  expect([count(), onShrunk.mock.calls.length]).toEqual([1001, 1]);
 });
 
 /** Only one of the shards has these keys. */

@@ -86,3 +86,15 @@ test('goes on when the system refuses', () => {
   expect(pages.step(10_000)).toBe(false);
   expect(arena.heldFreePages).toBe(3);
 });
+
+test('gives back pages that have only just come free once all are planned', () => {
+  const arena = Arena.create({ initialBytes: 0, maxBytes: 64 * mebibyte });
+  const pages = new PageReturn(arena, system);
+  const block = arena.alloc(16 * mebibyte, Purpose.value);
+  pages.step(0);
+  arena.free(block, Purpose.value);
+  expect([pages.step(1), arena.heldFreePages]).toEqual([false, (16 * mebibyte) / PAGE_BYTES]);
+  pages.planAll();
+  while (pages.step(5000));
+  expect(arena.heldFreePages).toBe(0);
+});
