@@ -61,7 +61,7 @@ export class DirectCommands implements HoldObserver {
     this.#session = undefined;
     replies.retryCount = reason === Reason.none ? 0 : command.retryCount;
     if (run.next > first) this.#links.noteDirect(execution);
-    const answeredCount = run.next - first - (execution.isUnfinished ? this.#takeBackReply() : 0);
+    const answeredCount = run.next - first - (execution.isUnfinished ? this.#takeBackReply(session) : 0);
     if (answeredCount === 0) this.#reply.drop(output);
     else this.#reply.deliver(replies, output, answeredCount);
     if (!command.isSuspended) return reason;
@@ -100,11 +100,13 @@ export class DirectCommands implements HoldObserver {
   }
 
   /** Takes back what an unfinished step has written, and returns the number of such steps. */
-  #takeBackReply(): 1 {
+  #takeBackReply({ modes }: Session): 1 {
     const { reply } = this.#execution;
+    const { isSuspended, replyAt } = this.#command;
     const { length } = this.#blocked.bytes;
-    if (this.#command.isSuspended) reply.pos = this.#command.replyAt;
-    else (this.blocked = this.#blocked).append(reply.bytes, (reply.pos -= length), length);
+    if (!isSuspended) (this.blocked = this.#blocked).append(reply.bytes, (reply.pos -= length), length);
+    // A hold that blocks a silent client has kept its earlier replies too.
+    if (isSuspended || modes.isSilent) reply.pos = replyAt;
     return 1;
   }
 

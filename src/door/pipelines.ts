@@ -268,6 +268,7 @@ export class Pipelines {
       const reason = this.#router.executeRun(session);
       if (this.#links.direct!.isUnfinished) {
         const last = run.steps[run.next - 1]!;
+        session.lastCommand = last.request.id;
         this.#keyWaits.afterDirect(session, last.request, run.shardsOf(last), session.modes.isSilent);
         return false;
       }

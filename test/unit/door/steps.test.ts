@@ -100,3 +100,20 @@ it('a blocking command that finds nothing ends its run, and the rest follows its
   expect(pusher.received).toBe('$1\r\n1\r\n+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n:1\r\n:1\r\n:0\r\n');
   expect(waiter.received).toBe(`:1\r\n*2\r\n$${b.length}\r\n${b}\r\n$1\r\nx\r\n:2\r\n`);
 });
+
+it.each(['INCR KEY', 'MULTI,INCR KEY,EXEC'])('after CLIENT REPLY OFF, %s before a wait is silent', async (lines) => {
+  const { rig, send, a } = open();
+  const client = send('CLIENT REPLY OFF');
+  await rig.drain();
+  client.send(...lines.replace('KEY', a).split(','), `BLPOP {${a}}list 0`, 'CLIENT REPLY ON', `GET ${a}`);
+  await rig.drain();
+  expect([client.session.wait.reason, client.received]).toEqual([Wait.keys, '']);
+  send(`RPUSH {${a}}list x`);
+  await answer(rig, client);
+  expect(client.received).toBe('+OK\r\n$1\r\n1\r\n');
+});
+
+it("a blocked client's last command is the one that waits, whatever it has sent behind", () => {
+  const { send, a, b } = open();
+  expect(send(`BLPOP ${a} 0`, `GET ${b}`).session.lastCommandName).toBe('blpop');
+});
