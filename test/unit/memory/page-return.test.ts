@@ -1,5 +1,5 @@
 import * as fc from 'fast-check';
-import { expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { Arena, Purpose } from '../../../src/memory/arena.ts';
 import { PAGE_BYTES } from '../../../src/memory/layout.ts';
 import { PageReturn } from '../../../src/memory/page-return.ts';
@@ -7,6 +7,7 @@ import { roundsOf } from '../../support/long-run.ts';
 
 const mebibyte = 2 ** 20;
 const given = { bytes: 0, isRefused: false };
+beforeEach(() => void (given.isRefused = false));
 
 /** Stands for the system, which clears what it is given. */
 const system = () => (buffer: SharedArrayBuffer, offset: number, bytes: number): boolean => {
