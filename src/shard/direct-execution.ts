@@ -25,7 +25,7 @@ import type { Shard } from './shard.ts';
 import type { WorkBound } from './work-bound.ts';
 
 export interface HoldObserver {
-  /** Called with no lock held, when `command` tells of a hold that began on these shards and has ended. */
+  /** Called with no lock held, when `command` tells of a hold on these shards that has ended. */
   afterHold(shards: readonly number[]): void;
 }
 

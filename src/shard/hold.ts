@@ -56,7 +56,10 @@ export class Hold {
   readonly command = new DirectCommand();
   /** The caller begins it anew for each client's commands. */
   readonly bound = new WorkBound();
-  /** The shards of the first command. */
+  /**
+   * The shards to lock, in this order: the first command's, those of the run's later steps, those in which the client
+   * has unsaved writes, and those of blocked clients.
+   */
   shards: readonly number[] = [];
   readonly #door: number = 0;
   readonly #effectBytesMin: number = 0;
@@ -74,12 +77,7 @@ export class Hold {
   /** The least that the client's commands need, and that the command in hand needs since it has started over. */
   #clientsUse: Use = Use.none;
   #leastUse: Use = Use.none;
-  /**
-   * The shards to lock, in this order: the first command's, those of the run's later writes, those in which the client
-   * has unsaved writes, and those of blocked clients.
-   */
-  #needed: readonly number[] = [];
-  /** That list, where it is more than the command's own. */
+  /** The list of `shards`, where that is more than the command's own. */
   readonly #extended: number[] = [];
   /** How many of them come before those of blocked clients. The hold depends on their logs. */
   #logCount = 0;
@@ -129,7 +127,7 @@ export class Hold {
   covers(shards: readonly number[]): boolean {
     if (this.#useOfCall() > this.#use || shards.length > 1) return false;
     if (isScript(this.#call.id) || (this.#use !== Use.sharedRead && this.#core.stream.isPostponed)) return false;
-    for (let i = 0; i < this.#openCount; i++) if (this.#needed[i] === shards[0]) return true;
+    for (let i = 0; i < this.#openCount; i++) if (this.shards[i] === shards[0]) return true;
     return false;
   }
 
@@ -160,7 +158,7 @@ export class Hold {
     command.isRepeat = this.#hasMoved = false;
     command.count = 0;
     this.#isForScript = isScript(this.#call.id);
-    this.shards = this.#needed = shards;
+    this.shards = shards;
     this.#own = shards[0]!;
     this.#logCount = shards.length;
     if (use !== Use.sharedRead) this.#prepareExclusive(use);
@@ -175,7 +173,7 @@ export class Hold {
       // Rare: a read is counted in its shard, for which it needs exclusive locks.
       if (attempt === needsExclusiveLocks) use = Use.read;
       else if (attempt !== Reason.contention) return attempt;
-      else if (!locks.drainQueues(this.#needed)) return Reason.slowShard;
+      else if (!locks.drainQueues(this.shards)) return Reason.slowShard;
       else if (++command.retryCount >= retriesMax) return attempt;
     }
     this.#use = use;
@@ -203,7 +201,7 @@ export class Hold {
   /** Gives the suspended script to a worker. `queue` has to put it first into the queues of `shards`. */
   handOver(queue: (suspended: SuspendedCall, shards: readonly number[]) => void): void {
     const { handover } = this.#shard;
-    const shards = this.#needed.slice(0, this.#logCount);
+    const shards = this.shards.slice(0, this.#logCount);
     queue(handover.suspended!, shards);
     handover.suspended = undefined;
     this.#locks.handOver(shards);
@@ -221,7 +219,7 @@ export class Hold {
   #attempt(shards: readonly number[], use: Use): Attempt {
     const isShared = use === Use.sharedRead;
     if (!this.command.isRepeat) this.#call.hold(shards, 0, shards.length === 1 ? 0 : shards.length);
-    if (!this.#locks.lockAll(this.#needed, isShared ? LockMode.shared : LockMode.exclusive)) return Reason.contention;
+    if (!this.#locks.lockAll(this.shards, isShared ? LockMode.shared : LockMode.exclusive)) return Reason.contention;
     const flags = (this.#sharedFlags = this.#enterShards());
     if ((flags & ShardFlag.hasLongCommands) !== 0) return Reason.slowShard;
     for (let i = 0; i < shards.length; i++) if (!this.keepTime(shards[i]!) && i > 0) i = -1;
@@ -289,7 +287,7 @@ export class Hold {
     if (command.isMarked && shard.jointEffects.count !== this.#effectCount) command.end |= RunEnd.wrote;
     if (this.#hasMoved) {
       call.moveToKeys(shard.index);
-      call.hold(this.#needed, 0, this.#logCount);
+      call.hold(this.shards, 0, this.#logCount);
     }
     command.hasMessages = stream.hasMessages;
     const traits = (this.#use === Use.write ? Trait.writes : 0) | (command.needsRank ? Trait.listener : 0);
@@ -323,7 +321,7 @@ export class Hold {
     if (isWide && shards.length === 1 && !this.#isAlone(use)) this.#needLater(use);
     // A write must not survive a crash without the client's earlier ones.
     for (let i = 0; i < command.unsaved.length && use === Use.write; i++) this.#need(command.unsaved[i]!);
-    this.#logCount = this.#needed.length;
+    this.#logCount = this.shards.length;
   }
 
   /** A script may be handed over with its hold. A listener gets the messages of its write before its next reply. */
@@ -355,13 +353,13 @@ export class Hold {
 
   /** Adds a shard to those to lock. Returns false if it is among them. */
   #need(shard: number): boolean {
-    const needed = this.#needed;
+    const needed = this.shards;
     const extended = this.#extended;
     for (let i = 0; i < needed.length; i++) if (needed[i] === shard) return false;
     if (needed !== extended) {
       empty(extended);
       for (let i = 0; i < needed.length; i++) extended.push(needed[i]!);
-      this.#needed = extended;
+      this.shards = extended;
     }
     extended.push(shard);
     return true;
@@ -400,7 +398,7 @@ export class Hold {
   #countTime(): void {
     const tookUs = this.command.count * this.#core.accounting.commandUs;
     if (this.#isForScript) this.bound.addTime(Math.ceil(tookUs));
-    const needed = this.#needed;
+    const needed = this.shards;
     const parts = this.#parts;
     if (needed.length === parts.length) parts[0]!.stats.f64[Counter.allHeldUs]! += tookUs;
     else for (let i = 0; i < needed.length; i++) parts[needed[i]!]!.stats.f64[Counter.heldUs]! += tookUs;
@@ -412,7 +410,7 @@ export class Hold {
     const { db } = this.#call;
     for (let i = this.#skipsChecks && this.command.isRepeat ? 0 : this.#logCount; i-- > 0;) {
       // Shards that a script leaves locked keep their old words.
-      flags |= this.#isForScript ? this.#flags.compute(this.#needed[i]!, db) : this.#flags.enter(this.#needed[i]!, db);
+      flags |= this.#isForScript ? this.#flags.compute(this.shards[i]!, db) : this.#flags.enter(this.shards[i]!, db);
     }
     return flags;
   }
@@ -421,7 +419,7 @@ export class Hold {
   #haveRoom(flags: number): boolean {
     const { effectWriters, stream, taps } = this.#parts[this.#shard.index]!;
     for (let i = 0; i < this.#logCount && (flags & (ShardFlag.isLogged | ShardFlag.isTapped)) !== 0; i++) {
-      const shard = this.#needed[i]!;
+      const shard = this.shards[i]!;
       const { log, enabled } = effectWriters[shard]!;
       if (log.tapCount > 0 && !taps.admitDoor(shard)) return false;
       if (enabled && !log.hasRoom(this.#effectBytesMin)) return false;
@@ -472,8 +470,8 @@ export class Hold {
     // A script needs one in case it is suspended.
     const hasPlace =
       needsPlace || this.#isForScript
-        ? sequence.takePlaceIfIdle(this.#needed, this.#door, command)
-        : sequence.sharePlaceIfIdle(this.#needed, command, true);
+        ? sequence.takePlaceIfIdle(this.shards, this.#door, command)
+        : sequence.sharePlaceIfIdle(this.shards, command, true);
     this.#listLogged(isLogged);
     return hasPlace;
   }
@@ -485,7 +483,7 @@ export class Hold {
     if (!isLogged) return;
     command.loggedPlace = 0;
     for (let i = 0; i < this.#logCount; i++) {
-      const shard = this.#needed[i]!;
+      const shard = this.shards[i]!;
       if (!onlyUnsaved || !this.#parts[shard]!.effectWriters[shard]!.log.isSaved) insertSorted(command.logged, shard);
       command.loggedPlace = Math.max(command.loggedPlace, this.#control.sequence.placeOf(shard));
     }

@@ -113,7 +113,7 @@ it('a replay lets the event loop run', async () => {
 
 /** Returns a primary with committed keys, of which `written` and `other` are in one shard. */
 async function primary(options = {}) {
-  const { rig, sync, a: written, b } = open(options);
+  const { rig, listen, sync, a: written, b } = open(options);
   const { control, logControl } = rig;
   const { rounds } = control;
   const other = rig.keyOf(0, 1);
@@ -137,7 +137,7 @@ async function primary(options = {}) {
   await send(`MSET ${written} 1 ${other} 2 ${b} 3`);
   await sync();
   await commit();
-  return { rig, send, commit, sync, written, other, b };
+  return { rig, listen, send, commit, sync, written, other, b };
 }
 
 describe('beside a write that is not committed', () => {
@@ -154,6 +154,20 @@ describe('beside a write that is not committed', () => {
       expect(clients.filter(({ received }) => received === '')).toEqual([]);
     },
   );
+
+  it("a listener's pipeline waits only if it reads the key, whichever shard it begins with", async () => {
+    const { rig, listen, commit, written, other, b } = await primary({ doorCount: 2 });
+    // In the listener's own door, the write's reply would hold all later ones back.
+    rig.connect('tcp', 1).send(`INCR ${written}`);
+    await rig.drain();
+    const unconcerned = listen(`GET ${b}`, `GET ${other}`);
+    await rig.drain();
+    const reader = listen(`GET ${b}`, `GET ${written}`);
+    await rig.drain();
+    expect([unconcerned.received, reader.received]).toEqual(['$1\r\n3\r\n$1\r\n2\r\n', '']);
+    await commit();
+    expect(reader.received).toBe('$1\r\n3\r\n$1\r\n2\r\n');
+  });
 
   it.each([
     ['FLUSHDB', () => 'FLUSHDB'],
