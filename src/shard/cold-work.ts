@@ -48,7 +48,7 @@ export class ColdWork {
   #bytesOf(call: Call, key: number): number {
     const keyspace = call.keyspaceOf(key);
     const { arena } = keyspace;
-    const entry = keyspace.find(call.db, call.slotOf(key), call.bytes, call.offset(key), call.length(key));
+    const entry = call.findToWeigh(key);
     if (entry === 0 || !isCold(arena, entry)) return 0;
     if (isCompressed(arena, entry)) return keyspace.compressed.plainBytes(entry);
     return !this.isPrefetched && needsDisk(call.control, keyspace, entry) ? Infinity : readColdPlace(arena, entry, place).length;
