@@ -5,6 +5,8 @@ import { isTitleTemplate } from '../title-template.ts';
 import { thisHost, threadCountMax, usualShards } from '../thread-counts.ts';
 import { always, atStart, foreign, groupWide } from './traits.ts';
 
+/** A lower limit leaves no room for data, so all keys would be evicted. */
+const processBytesMin = 192 * 2 ** 20;
 const syslog = { ...atStart, ...foreign('logs go to a file or to standard output') };
 
 export const processOptions = {
@@ -13,7 +15,9 @@ export const processOptions = {
   /** The number of shards. Each has its own memory and lock, and slots are distributed over them. */
   shards: integer(usualShards(thisHost()), 1, threadCountMax, { ...atStart, isDerived: true }),
   /** It is each member's own, like the size of its host. */
-  'maxmemory-process': memory(0, 0, uint64Max),
+  'maxmemory-process': memory(0, 0, uint64Max, {
+    check: (bytes) => (bytes === 0 || bytes >= processBytesMin ? undefined : 'argument must be 0 or at least 192mb'),
+  }),
   'scripts-stay-in-slot': yesNo(false, groupWide),
   daemonize: yesNo(false, atStart),
   pidfile: text('', atStart),

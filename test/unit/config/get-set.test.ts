@@ -63,6 +63,10 @@ describe('configSet', () => {
     for (const name of ['a b', 'a,b', 'a=b', 'a@b', '"a"']) {
       expect(await set(config, 'cluster-announce-human-nodename', name)).toBe(`${failed}'cluster-announce-human-nodename') - Announced human node name contained invalid character`);
     }
+    expect(await set(config, 'maxmemory-process', '256')).toBe(
+      `${failed}'maxmemory-process') - argument must be 0 or at least 192mb`,
+    );
+    for (const limit of ['192mb', '0']) expect(await set(config, 'maxmemory-process', limit)).toBe('OK');
     expect(await set(config, 'cluster-announce-human-nodename', 'a'.repeat(256))).toBe(`${failed}'cluster-announce-human-nodename') - Node names must be at most 255 characters`);
     expect(config.values['cluster-announce-human-nodename']).toBe('eu-1/a_b.c');
     expect(await set(config, 'cluster-announce-client-ipv4', '192.0.2.1', 'cluster-announce-client-ipv6', '::1')).toBe('OK');
