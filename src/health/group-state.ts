@@ -37,9 +37,9 @@ export interface GroupMember {
   readonly slowDiskMs?: number;
 }
 
-/** Returns undefined for a server that is in no group. */
+/** Returns undefined for a server that is in no group, or that still loads its files. */
 export function groupStateOf(info: Fields): GroupState | undefined {
-  if (!info.has('group_state')) return undefined;
+  if ((info.get('group_state') ?? 'loading') === 'loading') return undefined;
   const text = (name: string): string => info.get(`group_${name}`) ?? '';
   return {
     name: text('name'), myself: text('myself'), state: text('state'), error: text('error'), epoch: Number(text('epoch')), primary: text('primary') || null,

@@ -1,4 +1,5 @@
 /** `tessera status`, which finds out what runs at an address, and shows it as a server, a group or a cluster. */
+import { groupStateOf } from '../../health/group-state.ts';
 import { fieldsOf } from '../../health/info-fields.ts';
 import { viewCluster } from '../cluster/cluster-view.ts';
 import { collectCluster } from '../cluster/collect-cluster.ts';
@@ -33,7 +34,7 @@ async function find(server: Endpoint, terminal: Terminal): Promise<Found> {
     throw new CommandError(`${name}: ${firstContactReason(error, access.tls !== undefined)}`, { cause: error });
   });
   const info = fieldsOf(text);
-  if (info.has('group_state')) {
+  if (groupStateOf(info) !== undefined) {
     const status = await collectGroup([server], [], { readsFiles: true });
     return { kind: 'group', status, lines: drawGroup(status, terminal) };
   }

@@ -1,9 +1,19 @@
 /** Writes the section `group` of INFO, which only members of a group have: who leads, who is in sync, and the lag. health/group-state.ts reads it. */
 import type { Field, InfoContext } from './section.ts';
 
+export function isMember({ source }: InfoContext): boolean {
+  return source.group !== undefined || source.config.values.group.length > 0;
+}
+
 export function groupFields({ source }: InfoContext): readonly Field[] {
-  const { name, me, state, trouble, epoch, primary, members } = source.group!.view();
-  const files = source.group!.files.report();
+  if (source.group === undefined) {
+    return [
+      ['group_name', source.config.values['group-name']],
+      ['group_state', 'loading'],
+    ];
+  }
+  const { name, me, state, trouble, epoch, primary, members } = source.group.view();
+  const files = source.group.files.report();
   return [
     ['group_name', name],
     ['group_myself', me],
@@ -24,6 +34,6 @@ export function groupFields({ source }: InfoContext): readonly Field[] {
     ]),
     ['group_files_differences', files?.differences.filter(({ remedy }) => remedy !== 'prune').length ?? 0],
     ['group_files_unreadable', Number(Boolean(files?.error))],
-    ['group_tls_files_error', source.group!.files.tlsError.replaceAll(/\s+/g, ' ')],
+    ['group_tls_files_error', source.group.files.tlsError.replaceAll(/\s+/g, ' ')],
   ];
 }

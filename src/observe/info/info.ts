@@ -7,7 +7,7 @@ import { archiveFields } from './archive-section.ts';
 import { clientFields, clientsTask } from './clients-section.ts';
 import { commandFields, errorFields, latencyFields } from './command-sections.ts';
 import { databaseFields } from './databases-section.ts';
-import { groupFields } from './group-section.ts';
+import { groupFields, isMember } from './group-section.ts';
 import { keySizeFields } from './keysizes-section.ts';
 import { memoryFields } from './memory-section.ts';
 import { persistenceFields } from './persistence-section.ts';
@@ -34,7 +34,7 @@ const sections: readonly Section[] = [
   { title: 'Threads', names: ['threads'], isDefault: true, fields: threadFields },
   { title: 'Stats', names: ['stats'], isDefault: true, fields: statsFields },
   { title: 'Replication', names: ['replication'], isDefault: true, fields: replicationFields },
-  { title: 'Group', names: ['group'], isDefault: true, isThere: ({ source }) => source.group !== undefined, fields: groupFields },
+  { title: 'Group', names: ['group'], isDefault: true, isThere: isMember, fields: groupFields },
   {
     title: 'Archive', names: ['archive'], isDefault: true, isThere: ({ replication }) => replication.archive !== undefined,
     fields: ({ replication }) => archiveFields(replication.archive!.figures()),

@@ -37,6 +37,14 @@ test('INFO has the section by default, and only in a group', () => {
   expect(groupStateOf(fieldsOf(plain.info(['everything'], node.startedMs)))).toBeUndefined();
 });
 
+test('a member that loads its files says so', () => {
+  const node = new FakeNode();
+  Object.assign(node.config.values, { group: ['a:6379', 'b:6379', 'c:6379'], 'group-name': 'shop' });
+  const info = new Observer(node, commandNames, node.startedMs).info(['group'], node.startedMs);
+  expect(info).toBe('# Group\r\ngroup_name:shop\r\ngroup_state:loading\r\n');
+  expect(groupStateOf(fieldsOf(info))).toBeUndefined();
+});
+
 test.each<[string, Partial<GroupView>, string[]]>([
   ['all members', {}, []],
   ['a witness that is gone', { members: [primary, replica, { ...witness, ...gone }] }, ['warning member-unreachable']],
