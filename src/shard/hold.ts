@@ -163,8 +163,6 @@ export class Hold {
     this.#logCount = shards.length;
     if (use !== Use.sharedRead) this.#prepareExclusive(use);
     for (;;) {
-      // What an earlier attempt has found under its locks holds no more.
-      this.#call.foundArgument = 0;
       this.#call.failed = false;
       const attempt = this.#attempt(shards, use);
       if (attempt === Reason.none) break;

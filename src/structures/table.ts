@@ -43,12 +43,8 @@ const RANDOM_TRIES = 64;
 const WALKED_RECORDS = 64;
 /** A segment with fewer entries than this in each bucket gives memory back. */
 const SPARSE_PLACES = 3;
-/** Keeps a version among V8's small integers. */
-const VERSION_MASK = 2 ** 30 - 1;
 
 export class Table {
-  /** Changes whenever this object adds, removes or replaces a record of any table. */
-  version = 0;
   readonly #arena: Arena;
   readonly #keyHash: KeyHash;
   readonly #segments: Segments;
@@ -87,7 +83,6 @@ export class Table {
 
   /** Adds a record whose key the table does not hold; throws ArenaFullError. */
   insert(root: number, hash: number, addr: number): void {
-    this.version = (this.version + 1) & VERSION_MASK;
     const segment = this.#segments.withRoom(root, hash);
     const i32 = this.#arena.i32;
     const shape = i32[segment + SHAPE]!;
@@ -98,7 +93,6 @@ export class Table {
 
   /** Removes the entry of a record. The record itself stays. */
   remove(root: number, hash: number, addr: number): void {
-    this.version = (this.version + 1) & VERSION_MASK;
     const i32 = this.#arena.i32;
     const segment = ownSegmentOf(i32, root, hash);
     const shape = i32[segment + SHAPE]!;
@@ -115,7 +109,6 @@ export class Table {
 
   /** Changes the entry of `oldAddr` to refer to `newAddr`, a record with the same key. */
   replace(root: number, hash: number, oldAddr: number, newAddr: number): void {
-    this.version = (this.version + 1) & VERSION_MASK;
     const i32 = this.#arena.i32;
     const segment = segmentOf(i32, root, hash);
     const shape = i32[segment + SHAPE]!;
@@ -236,7 +229,6 @@ export class Table {
 
   /** Empties the table and frees its memory; the records stay. */
   clear(root: number): void {
-    this.version = (this.version + 1) & VERSION_MASK;
     this.#segments.clear(root);
   }
 

@@ -8,6 +8,7 @@
  * not declare it, is an error of the command.
  */
 import { assert, assertsAll } from '../../base/assert.ts';
+import { keySlot } from '../../base/crc16.ts';
 import { empty } from '../../base/empty.ts';
 import { Random } from '../../base/random.ts';
 import { Interest } from '../../channel/audience.ts';
@@ -30,7 +31,6 @@ import * as errors from '../../protocol/errors.ts';
 import type { ReplyWriter } from '../../protocol/reply-writer.ts';
 import type { Request } from '../../protocol/request.ts';
 import { nextPart, partWord, planWord, replyId } from '../transactions/plan.ts';
-import { KeyArguments } from './key-arguments.ts';
 import { LookUps } from './look-ups.ts';
 import { publishMessage } from './publish-message.ts';
 import { UndeclaredKeyError } from './undeclared-key.ts';
@@ -62,9 +62,6 @@ export class Call extends CallArguments {
   id = 0;
   /** Slot of the first key; 0 for commands without one. */
   slot = 0;
-  /** `#keyArguments` count up to this argument. Whoever takes the command's locks anew sets it to 0. */
-  foundArgument = 0;
-  readonly #keyArguments = new KeyArguments();
   /** The keys of this command and the next ones. */
   readonly ahead: KeysAhead;
   /** Whether `ahead` has the commands that EXEC carries. */
@@ -177,7 +174,7 @@ export class Call extends CallArguments {
     this.firstArgument = first;
     this.failed = this.isMade = false;
     this.changes = 0;
-    this.foundArgument = this.#knownEnd = 0;
+    this.#knownEnd = 0;
     return first + argc * 2;
   }
 
@@ -284,7 +281,7 @@ export class Call extends CallArguments {
   /** Returns the slot of key argument `i`. A key at argument 1 is always the first, whose slot came with the request. */
   slotOf(i: number): number {
     if (i === 1) return this.slot;
-    return i < this.#knownEnd ? this.#known(i).slot : this.#keyArguments.of(this, i).slot;
+    return i < this.#knownEnd ? this.#known(i).slot : keySlot(this.bytes, this.offset(i), this.length(i));
   }
 
   /** Returns the hash of key argument `i` if it has been fetched ahead. */
@@ -450,16 +447,6 @@ export class Call extends CallArguments {
   /** The entry of key argument `i`, expired or not, or 0. Nothing changes. */
   findStored(keyspace: Keyspace, slot: number, i: number): number {
     if (this.#viewedEntry !== 0) return this.#viewedEntry;
-    return i > this.foundArgument ? this.lookUp(keyspace, slot, i) : this.#keyArguments.find(this, keyspace, slot, i);
-  }
-
-  /** The same, and the call remembers the entry for the handler. */
-  findToWeigh(i: number): number {
-    return this.#keyArguments.find(this, this.keyspaceOf(i), this.slotOf(i), i);
-  }
-
-  /** The same, whatever the call remembers. */
-  lookUp(keyspace: Keyspace, slot: number, i: number): number {
     const { bytes } = this;
     const offset = this.offset(i);
     const length = this.length(i);
@@ -469,6 +456,11 @@ export class Call extends CallArguments {
     if (root === 0) return found;
     const hash = key === undefined ? keyspace.hashOf(bytes, offset, length) : key.hash;
     return keyspace.table.find(root, hash, bytes, offset, length);
+  }
+
+  /** The entry of key argument `i` as it is stored, for bounding a command's work. */
+  findToWeigh(i: number): number {
+    return this.findStored(this.keyspaceOf(i), this.slotOf(i), i);
   }
 
   #live(keyspace: Keyspace, slot: number, entry: number, db: number = this.db): number {
