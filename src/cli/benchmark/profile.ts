@@ -82,7 +82,11 @@ async function shapeOf(source: Side, db: number, key: string): Promise<Shape | u
   const common = { type, nameBytes: key.length, expires: Number(leftMs) >= 0 };
   if (type === 'string') return { ...common, elementCount: 1, elementBytes: length };
   if (length === 0) return undefined;
-  const [usage, encoding] = await Promise.all([ask('MEMORY', 'USAGE'), ask('OBJECT', 'ENCODING')]);
+  const options = source.info.has('compression_saved_bytes') ? ['UNCOMPRESSED'] : [];
+  const [usage, encoding] = await Promise.all([
+    source.tryCall(source.nodeOf(key), db, 'MEMORY', 'USAGE', key, ...options),
+    ask('OBJECT', 'ENCODING'),
+  ]);
   const [ofKey, ofElement] = overheadBytes[String(encoding)] ?? packedOverheadBytes;
   const bytes = (Number(usage) - key.length - ofKey) / length - ofElement;
   return {

@@ -14,6 +14,7 @@ const options = new CommandOptions().on('samples', 1, (_, call, i) => {
   if (Number.isNaN(count)) call.fail(errors.notInteger);
   else if (count < 0) call.fail(errors.syntax);
 });
+const uncompressed = options.flag('uncompressed');
 
 export const memoryUsage = shardRow('usage', {
   arity: -3, flags: ['readonly'], keys: oneKey('RO', key), quickArgc: 5, weigh,
@@ -24,7 +25,7 @@ export const memoryUsage = shardRow('usage', {
     const keyspace = call.keyspaceOf(key);
     const entry = keyspace.find(call.db, call.slotOf(key), call.bytes, call.offset(key), call.length(key));
     if (entry === 0) call.reply.nil();
-    else call.reply.integer(shownBytes(keyspace, entry, call.isRestricted));
+    else call.reply.integer(shownBytes(keyspace, entry, call.isRestricted || uncompressed.at !== 0));
   },
 });
 

@@ -34,3 +34,14 @@ it.each([
   expect(sizeOf(keyspace, false)).toBeLessThan(plainBytes - 900);
   expect(sizeOf(keyspace, true)).toBe(plainBytes);
 });
+
+it('MEMORY USAGE tells everybody the plain size on request', () => {
+  const bench = new CommandBench();
+  const usage = (...options: string[]): unknown => bench.run(['MEMORY', 'USAGE', 'k', ...options]);
+  bench.run(['RPUSH', 'k', 'ab'.repeat(500)]);
+  const plain = usage();
+  bench.control.settings[Setting.compressionIdleSeconds] = 0;
+  new IdleCompression(bench.keyspaces[0]!, bench.control, { now: () => bench.nowMs }).walkAll();
+  expect(usage()).not.toEqual(plain);
+  expect(usage('UNCOMPRESSED')).toEqual(plain);
+});
