@@ -173,7 +173,7 @@ describe('malformed packets', () => {
     const dir = makeTempDir('barrage');
     writeFileSync(join(dir, 'nodes.conf'), printNodesConf(startState));
     // Nothing beyond this host can be reached from that address, whatever addresses the packets name.
-    const config = { 'bind-source-addr': '127.0.0.1', appendonly: 'yes' };
+    const config = { 'bind-source-addr': '127.0.0.1', 'cluster-bus-port-protected-mode': 'no', appendonly: 'yes' };
     const { client, busPort, server } = await startNode(startTessera, config, dir);
     const random = new Random(seed);
     for (let left = barrageCount; left > 0; left -= linksAtATime * packetsPerLink) {

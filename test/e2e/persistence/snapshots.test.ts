@@ -1,6 +1,6 @@
 /** Snapshots on disk: redis-server reads them, a restart finds them, and one that fails leaves the last good one. */
 import { execFile } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync, renameSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, describe, expect, test } from 'vitest';
@@ -154,11 +154,10 @@ describe('append only files', () => {
     const config = { appendonly: 'yes' };
     await use({ dir, shards: 1, config }, async (client) => {
       await client.call('SET', 'a', '1');
-      renameSync(join(dir, 'appendonlydir'), join(dir, 'gone'));
+      mkdirSync(join(dir, 'appendonlydir/gen-1/shard-0/temp-appendonly.aof.manifest'));
       await client.call('BGREWRITEAOF');
       await until('it has failed', async () => (await infoOf(client))['aof_last_bgrewrite_status'] === 'err', 60_000);
       expect(await client.call('SET', 'b', '2')).toBe('OK');
-      renameSync(join(dir, 'gone'), join(dir, 'appendonlydir'));
     });
     await use({ dir, shards: 1, config }, async (client) => {
       expect(await client.call('MGET', 'a', 'b')).toEqual(['1', '2']);

@@ -133,14 +133,14 @@ function* handOver({ world, pairs }: Scene): Task {
   replica!.onLine = undefined;
 }
 
-/** Clients write more in a round trip than the source may lag by at the pause, and less than its window. */
 /** Whether a distant migration has megabytes to move. It has if no small buffer or memory limit is in their way. */
 export function movesMuch({ capacities, features, episodePolicy }: Plan): boolean {
   const { migrationWindowBytes, tapBytes, importWaitingBytesMax, importBatchCommands } = capacities;
   if (episodePolicy !== undefined || features.includes('database-limits') || importBatchCommands < 100) return false;
-  return Math.min(migrationWindowBytes, tapBytes, importWaitingBytesMax) > 1e6;
+  return Math.min(migrationWindowBytes, tapBytes, importWaitingBytesMax, capacities.feedWaitingBytesMax) > 1e6;
 }
 
+/** Clients write more in a round trip than the source may lag by at the pause, and less than its window. */
 function* migrate({ world, pairs }: Scene): Task {
   if (pairs.length === 1) return;
   const { scheduler, plan, network } = world;
