@@ -130,9 +130,15 @@ describe.each(hasRedis() ? ['redis', ...longOnly('tessera')] : ['tessera'])('fro
     const digest = await from.call('DEBUG', 'DIGEST');
     const { code, output } = await runProgram(['check', hostedUrlOf(source), '--db', '0:1']);
     expect([code, output, await from.call('DEBUG', 'DIGEST')]).toEqual([0, expect.stringMatching(/CONFIG is barred[^]*database-maxmemory 1 0 noeviction/), digest]);
+    await to.call('CONFIG', 'SET', 'value-compression', 'no');
     await run(to, coreKeys());
-    const usedKib = Number(/database_1:used_bytes=(\d+)/.exec(String(await to.call('INFO', 'databases')))![1]) / 1024;
-    expect(Number(/About ([\d.]+)K/.exec(output)![1]) / usedKib).toBeCloseTo(1, 1);
+    const usedKib = async (): Promise<number> =>
+      Number(/database_1:used_bytes=(\d+)/.exec(String(await to.call('INFO', 'databases')))![1]) / 1024;
+    expect(Number(/Without compression about ([\d.]+)K/.exec(output)![1]) / (await usedKib())).toBeCloseTo(1, 1);
+    await to.call('CONFIG', 'SET', 'value-compression', 'yes', 'value-compression-idle', 0);
+    const expectedKib = Number(/About ([\d.]+)K/.exec(output)![1]);
+    await until('the keys are as small as expected', async () => (await usedKib()) < 1.15 * expectedKib);
+    await to.call('CONFIG', 'SET', 'value-compression-idle', 5);
   });
 
   test.runIf(isLong).each([[[]], [['--scan']]])('long values pass in pieces, with %j', async (options) => {
