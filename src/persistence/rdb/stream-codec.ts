@@ -65,10 +65,14 @@ function typeFor({ dialect }: RdbWriter, streams: Streams, head: number): number
 
 // Writing.
 
+/** A trim can leave a node of deleted entries only. That is left out, since Redis 8.8 refuses it. */
 function writeNodes(writer: RdbWriter, streams: Streams, head: number): void {
   const opened = new StreamEntry(streams.arena);
-  writer.count(streams.nodeCount(head));
+  let count = 0;
+  streams.forEachNode(head, (node) => void (count += Math.sign(streams.nodes.liveCount(node))));
+  writer.count(count);
   streams.forEachNode(head, (node) => {
+    if (streams.nodes.liveCount(node) === 0) return;
     writer.count(ID_BYTES);
     writeIdBytes(writer, streams.arena.i32, node * 2);
     streams.nodes.open(node, opened);

@@ -162,3 +162,11 @@ function roundTrip(bench: CommandBench): void {
   expect(bench.runBytes('DUMP t')).toEqual(payloadHere);
   bench.run('DEL t');
 }
+
+test.each([0, 2])('a node of deleted entries is not written, before %i others', (count) => {
+  const bench = new CommandBench();
+  for (const line of ['XADD s 5 f v', 'XADD s 7 f v', 'XDEL s 7', 'XTRIM s MINID 6']) bench.run(line.split(' '));
+  for (let i = 0; i < count; i++) bench.run(['XADD', 's', `${8 + i}`, 'f', 'v'.repeat(5000)]);
+  expect(bench.run(['XINFO', 'STREAM', 's'])).toContain(`radix-tree-keys\r\n:${count + 1}\r\n`);
+  expect(String(bench.run(['DUMP', 's'])).split('\r\n')[1]!.charCodeAt(1)).toBe(count);
+});
