@@ -14,14 +14,16 @@ import { inlineOffset, newColdEntry, outsideFlag, recordBytesMask, typeOfKey, ty
 
 const [readsShift, readsMask, dictionaryShift] = [23, 3, 25];
 
-/** Root words, and behind them float64 figures. Those of packed-node.ts follow. */
-const Word = { count: 64, largeCount: 65 } as const;
+/** Root words, and between them float64 figures. Those of packed-node.ts follow. */
+const Word = { count: 64, largeCount: 65, hugeCount: 76 } as const;
 const Figure = { bytes: 33, savedBytes: 34, compressions: 35, failures: 36, decompressions: 37 } as const;
 
 /** So many reads, each soon after the one before (commands/call/clock-after-use.ts), make a value plain. */
 export const readsOfUse = 3;
 /** It takes more than some dozen microseconds to decompress a larger value. */
 export const smallBytesMax: number = 32 * 1024;
+/** A command that decompresses more is no short work. */
+export const commandBytesMax: number = 256 * 1024;
 /** A dictionary gains next to nothing for a larger value, and slows its compression. */
 const dictionaryUseBytesMax = 16 * 1024;
 /** Memory for decompressed values up to this size is kept. */
@@ -71,9 +73,9 @@ class Record {
   }
 }
 
-/** Each command asks this, so it touches no object but the arena. */
-export function hasLargeCompressed({ i32, rootIndex }: Arena): boolean {
-  return i32[rootIndex + Word.largeCount] !== 0;
+/** Each command asks this, so it touches no object but the arena. For a command of one key, more counts as small. */
+export function hasLargeCompressed({ i32, rootIndex }: Arena, hasOneKey: boolean): boolean {
+  return i32[rootIndex + (hasOneKey ? Word.hugeCount : Word.largeCount)] !== 0;
 }
 
 export class CompressedValues {
@@ -198,6 +200,7 @@ export class CompressedValues {
     const { plainBytes, packedBytes, entryBytes } = this.#record.read(this.#arena, entry);
     this.#words[Word.count]! += sign;
     if (plainBytes > smallBytesMax) this.#words[Word.largeCount]! += sign;
+    if (plainBytes > commandBytesMax) this.#words[Word.hugeCount]! += sign;
     this.#figures[Figure.bytes]! += sign * packedBytes;
     this.#figures[Figure.savedBytes]! += sign * (entryBytes - this.#arena.capacityBytes(entry));
   }

@@ -21,9 +21,9 @@ export function readCold(keyspace: Keyspace, entry: number): Buffer {
   }
 }
 
-/** Whether a single value of a shard may take long to come back. */
-export function hasSlowValues(keyspace: Keyspace): boolean {
-  return hasLargeCompressed(keyspace.arena) || hasValuesOnDisk(keyspace);
+/** Whether the values that a command uses in a shard may take long to come back. */
+export function hasSlowValues(keyspace: Keyspace, hasOneKey: boolean): boolean {
+  return hasLargeCompressed(keyspace.arena, hasOneKey) || hasValuesOnDisk(keyspace);
 }
 
 export function hasValuesOnDisk({ cold }: Keyspace): boolean {

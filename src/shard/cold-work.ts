@@ -4,7 +4,7 @@ import { type Control, Setting } from '../channel/control.ts';
 import type { ColdPlace } from '../cold/cold-record.ts';
 import type { Call } from '../commands/call/call.ts';
 import { leavesValues, type ShardCommand } from '../commands/table/command.ts';
-import { flagsOf, rows } from '../commands/table/table.ts';
+import { flagsOf, rows, singleKeyOf } from '../commands/table/table.ts';
 import { isCold, isCompressed, isOnDisk, readColdPlace } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { hasSlowValues, hasValuesOnDisk } from '../keyspace/read-cold.ts';
@@ -22,6 +22,13 @@ export function needsDisk({ settings }: Control, { arena, cold }: Keyspace, entr
   return entry !== 0 && isOnDisk(arena, entry) && (settings[Setting.allCold] === 1 || !cold!.isAtHand(readColdPlace(arena, entry, place)));
 }
 
+/** `isEarly` says that few commands have passed before this one without a look at their keys. */
+export function meetsSlowValues({ id, participants, keyspaces }: Call, isEarly = true): boolean {
+  const hasOneKey = isEarly && singleKeyOf[id] !== 0;
+  for (let i = 0; i < participants.length; i++) if (hasSlowValues(keyspaces[participants[i]!]!, hasOneKey)) return true;
+  return false;
+}
+
 export class ColdWork {
   /** Whether the values of the next commands have been read from disk before (door/prefetch.ts). */
   isPrefetched = false;
@@ -37,7 +44,8 @@ export class ColdWork {
     if ((flagsOf[call.id]! & leavesValues) !== 0) return 0;
     const held = call.heldKeyspaces();
     this.#argumentCount += call.argc - 1;
-    if (!held.some(hasSlowValues) && (this.#argumentCount <= unseenArgumentsMax || !held.some(hasCompressed))) return 0;
+    const mayBeSlow = meetsSlowValues(call, this.#argumentCount <= unseenArgumentsMax / 8);
+    if (!mayBeSlow && (this.#argumentCount <= unseenArgumentsMax || !held.some(hasCompressed))) return 0;
     if (readsOtherKeys(call) && held.some(hasValuesOnDisk)) return Infinity;
     const keys = keysOf(call);
     let bytes = 0;

@@ -13,7 +13,7 @@ import type { Call } from '../commands/call/call.ts';
 import { CommandFlag, sharesLock } from '../commands/table/command.ts';
 import { flagsOf } from '../commands/table/table.ts';
 import { moveEagerly, movesAllTheTime } from '../keyspace/key-mover.ts';
-import { hasSlowValues } from '../keyspace/read-cold.ts';
+import { meetsSlowValues } from './cold-work.ts';
 import type { DirectCommand } from './direct-command.ts';
 import type { Hold, HoldParts } from './hold.ts';
 import type { LockSet } from './lock-set.ts';
@@ -180,7 +180,7 @@ export class PlainHold {
     const flags = this.#heldFlags;
     const isQuick = call.argc <= plainArgcOf[call.id]! && (flags & valueFlags) === 0;
     if (this.#isShared) return isQuick || bound.admitsRead(call, flags);
-    if (isQuick && !hasSlowValues(call.keyspaces[this.#held]!)) return true;
+    if (isQuick && !meetsSlowValues(call)) return true;
     bound.cold.isPrefetched = false;
     return bound.admits(call, 0, flags);
   }

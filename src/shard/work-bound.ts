@@ -21,7 +21,7 @@ import { fieldExpiryFlag, isCold, typeOf, ValueType } from '../keyspace/entry.ts
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { hasSlowValues } from '../keyspace/read-cold.ts';
 import { Request } from '../protocol/request.ts';
-import { ColdWork } from './cold-work.ts';
+import { ColdWork, meetsSlowValues } from './cold-work.ts';
 import { largestBytesOf, ShardFlag, valueFlags } from './shard-flags.ts';
 
 const elementsOfArgument = 8;
@@ -58,7 +58,7 @@ export function isScript(id: number): boolean {
 /** Whether the quick commands of a database take a few steps, whatever their keys are. */
 export function hasQuickValues(keyspace: Keyspace, db: number): boolean {
   keyspace.arena.refresh();
-  return !keyspace.arena.hasLargeValues && keyspace.expiringFieldsCount(db) === 0 && !hasSlowValues(keyspace);
+  return !keyspace.arena.hasLargeValues && keyspace.expiringFieldsCount(db) === 0 && !hasSlowValues(keyspace, false);
 }
 
 export class WorkBound {
@@ -240,10 +240,9 @@ export class WorkBound {
 
 /** Whether a command, or all that it carries, takes a few steps in shards of small values. */
 function takesFewSteps(call: Call): boolean {
-  const { id, participants, keyspaces } = call;
+  const { id } = call;
   if (id === execId ? (call.planWord(planWord.flags) & hasSlowPart) !== 0 : call.argc > plainArgcOf[id]!) return false;
-  for (let i = 0; i < participants.length; i++) if (hasSlowValues(keyspaces[participants[i]!]!)) return false;
-  return call.spanBytes < largeWriteBytes;
+  return call.spanBytes < largeWriteBytes && !meetsSlowValues(call);
 }
 
 function ofKey(call: Call, i: number, count: number): number {

@@ -3,15 +3,12 @@
  * thread's view (keyspace/value-view.ts), and the read is repeated there. In the shard only the entry's clock and its
  * count of reads change.
  */
-import { readsOfUse, smallBytesMax } from '../../keyspace/compressed-values.ts';
+import { commandBytesMax, readsOfUse, smallBytesMax } from '../../keyspace/compressed-values.ts';
 import { isCompressed } from '../../keyspace/entry.ts';
 import { hasFlatForm, viewOf } from '../../keyspace/value-view.ts';
 import type { Call } from './call.ts';
 import { isRepeatedRead } from './clock-after-use.ts';
 import { isKeyOver } from './expire-fields.ts';
-
-/** A command that decompresses more is no short work. */
-const commandBytesMax = 256 * 1024;
 
 /**
  * Has `read` answer for key argument `i`, which it finds as argument 1. Returns false if the key needs exclusive locks

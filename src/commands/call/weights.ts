@@ -61,7 +61,7 @@ export function elementsOfValue(call: Call, i: number, count: number, stringByte
 /** Bounds a write into the first `bytes` bytes of the first argument's string, which is moved and filled with zeros if it is shorter. */
 export function elementsOfGrowth(call: Call, bytes: number): number {
   const isSmall = bytes >= 0 && bytes <= maxInlineValueBytes;
-  if (isSmall && !hasSlowValues(call.keyspaceOf(1))) return handledElement;
+  if (isSmall && !hasSlowValues(call.keyspaceOf(1), true)) return handledElement;
   const entry = peekValue(call, 1, ValueType.string);
   if (!(bytes >= 0)) return Infinity;
   if (entry === onDisk) return elementsOfCold(call, 1) + Math.ceil(bytes / bytesPerElement);

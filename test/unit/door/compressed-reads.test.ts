@@ -3,6 +3,8 @@ import { expect, it, vi } from 'vitest';
 import { burstMarginBytes, plainMarginBytes } from '../../../src/base/capacities.ts';
 import { Random } from '../../../src/base/random.ts';
 import { Setting } from '../../../src/channel/control.ts';
+import { Reason } from '../../../src/channel/reasons.ts';
+import { queuedCounterOf } from '../../../src/channel/shard-stats.ts';
 import { sharesLock } from '../../../src/commands/table/command.ts';
 import { flagsOf, fullNames } from '../../../src/commands/table/table.ts';
 import { IdleCompression } from '../../../src/eviction/idle-compression.ts';
@@ -29,6 +31,7 @@ function open(shardCount = 2) {
     rig.nowMs += seconds * 1000;
     for (const keyspace of keyspaces) {
       new IdleCompression(keyspace, control, rig.door.links.clock, onShrunk).step(endlessStep);
+      control.locks.setReadersFlags(keyspace.shard, 0);
     }
   }
   return {
@@ -47,6 +50,7 @@ function open(shardCount = 2) {
     compressions: () => sum(({ compressed }) => compressed.figure('compressions')),
     savedBytes: () => sum(({ compressed }) => compressed.figure('savedBytes')),
     expansions: () => sum(({ compressed }) => compressed.figure('decompressions')),
+    longCount: () => rig.doorStats[0]!.get(queuedCounterOf(Reason.longWork)),
     usedBytes: () => sum(({ arena }) => arena.usedBytes),
   };
 }
@@ -107,6 +111,20 @@ it.each([
     counts.push(count());
   }
   expect(counts).toEqual([1, 1, 1, 1, 1, 1, 0]);
+});
+
+it.each([
+  [200_000, 'STRLEN k0', 0],
+  [200_000, 'MGET k0 k1 k2 k3', 1],
+  [1_000_000, 'STRLEN k0', 1],
+])('with compressed values of %i bytes, %s goes to a worker %i times', async (bytes, line, expected) => {
+  const { ask, settle, count, longCount } = open(1);
+  for (let i = 0; i < 4; i++) await ask(`SETRANGE k${i} ${bytes} x`);
+  settle();
+  const before = longCount();
+  expect(count()).toBe(4);
+  await ask(line);
+  expect(longCount() - before).toBe(expected);
 });
 
 it('lets a consumer drain a compressed queue beyond the limit', async () => {
