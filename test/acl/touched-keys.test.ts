@@ -24,11 +24,11 @@ const judge = new Judge();
 const readingNotes = new Set(['pfcount', 'pfdebug', 'xreadgroup']);
 const reader = readUser(['reader', 'on', '+@all', '%R~*'], true);
 const find = Keyspace.prototype.find;
-const lookUp = Call.prototype.lookUp;
+const findStored = Call.prototype.findStored;
 
 afterEach(() => {
   Keyspace.prototype.find = find;
-  Call.prototype.lookUp = lookUp;
+  Call.prototype.findStored = findStored;
 });
 
 test.each(Object.keys(families))('commands of the family %s touch the keys that they name', (family) => {
@@ -39,9 +39,9 @@ test.each(Object.keys(families))('commands of the family %s touch the keys that 
     touched.add(textOf(key, offset, length));
     return find.call(this, db, slot, key, offset, length);
   };
-  Call.prototype.lookUp = function look(this: Call, keyspace, slot, i) {
+  Call.prototype.findStored = function look(this: Call, keyspace, slot, i) {
     touched.add(textOf(this.bytes, this.offset(i), this.length(i)));
-    return lookUp.call(this, keyspace, slot, i);
+    return findStored.call(this, keyspace, slot, i);
   };
   const wrong: object[] = [];
   const [succeeded, whole] = [new Set<string>(), new Set<string>()];

@@ -68,6 +68,12 @@ async function start(member: ClusterMember): Promise<void> {
   down.delete(member);
 }
 
+/** The members' configuration has no AOF, so a start would refuse the one that a test has turned on. */
+async function startWithoutAof(member: ClusterMember): Promise<void> {
+  rmSync(join(member.server.dir, 'appendonlydir'), { recursive: true });
+  await start(member);
+}
+
 beforeAll(async () => {
   const ports = await Promise.all(Array.from({ length: 5 }, () => claimPort()));
   const shared = {
@@ -149,7 +155,7 @@ test.runIf(canInjectFaults)('a primary whose disk hangs hands the shard over, an
   expect(String(await (await connect(primary.server)).callRaw('INCR', key))).toBe(`-MOVED ${slot} 127.0.0.1:${replica.port}\r\n`);
   await kill(primary);
   repair();
-  await start(primary);
+  await startWithoutAof(primary);
 });
 
 test.runIf(isLong)('the replica of a destination has a slot that has moved whole', async () => {
@@ -190,7 +196,7 @@ test.runIf(canInjectFaults && isLong)('a primary whose only door hangs in a writ
   await kill(primary);
   repair();
   expect([await write, await countUp() === replica]).toEqual(['closed', true]);
-  await start(primary);
+  await startWithoutAof(primary);
 });
 
 test.skipIf(!hasRedis())('a Redis follows by REPLICAOF, and is not waited for', async () => {

@@ -3,7 +3,7 @@
  * tests of the packages until it is used here.
  */
 import { spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { RespClient } from '../support/resp-client.ts';
 import type { Reply } from '../support/resp-reply.ts';
@@ -53,6 +53,7 @@ const commandsByPart: Readonly<Record<string, readonly Exchange[]>> = {
 const httpPart = 'src/shared/http-door.js';
 const terminalPart = 'libraries/pino-pretty.cjs';
 const nodeCheckPart = 'src/node-check.js';
+const compressedDumpPart = 'src/shared/compressed-dump2.js';
 
 const noServer = /^tessera [a-z ]+: .*No such file or directory/;
 
@@ -78,7 +79,8 @@ const wordsByPart: Readonly<Record<string, readonly [line: string, answer: RegEx
   'src/shared/fleet-command.js': ['cluster rebalance -s /no/socket', noServer],
 };
 
-export const usedParts: readonly string[] = [...Object.keys(commandsByPart), ...Object.keys(wordsByPart), httpPart, terminalPart, nodeCheckPart].toSorted();
+const otherParts = [httpPart, terminalPart, nodeCheckPart, compressedDumpPart];
+export const usedParts = [...Object.keys(commandsByPart), ...Object.keys(wordsByPart), ...otherParts].toSorted();
 
 export function builtParts(): string[] {
   return JSON.parse(readFileSync(new URL('../../dist/late-parts.json', import.meta.url), 'utf8')) as string[];
@@ -113,6 +115,10 @@ export function useCommandParts(command: string, root: string, takenPort: number
   };
   for (const [part, [line, answer]] of Object.entries(wordsByPart)) use(part, [command, ...line.split(' ')], answer);
   use(nodeCheckPart, [process.execPath, `${root}/dist/${nodeCheckPart}`], /^(all|some)\n$/);
+  const dir = makeTempDir('compressed-dump');
+  writeFileSync(`${dir}/dump.rdb`, Buffer.from('VCS\x01\x7f\x00\x01', 'latin1'));
+  const options = optionsOf({ port: 0, unixsocket: `${dir}/socket`, shards: 1, 'io-threads': 1, dir });
+  use(compressedDumpPart, [command, ...options], /Valkey has compressed it in a way that is not known/);
   // `script` gives the server a terminal. The server logs that its port is taken, and ends.
   const start = `${command} --bind 127.0.0.1 --port ${takenPort} --shards 1 --io-threads 1 --save '' --dir ${makeTempDir('terminal')}`;
   if (process.platform === 'linux') use(terminalPart, ['script', '--quiet', '--command', start, '/dev/null'], /\d\d:\d\d:\d\d\.\d{3}\].*main: /);

@@ -11,7 +11,7 @@ import { connect, startReference, startTessera } from '../../../support/start-se
 
 const requests: Readonly<Record<string, readonly string[]>> = {
   CONFIG: [
-    'CONFIG HELP', 'CONFIG HELP x', 'CONFIG GET maxmemory', 'CONFIG GET maxmemory maxmemory', 'CONFIG GET "" nosuch', 'CONFIG SET maxmemory 1mb timeout',
+    'CONFIG HELP x', 'CONFIG GET maxmemory', 'CONFIG GET maxmemory maxmemory', 'CONFIG GET "" nosuch', 'CONFIG SET maxmemory 1mb timeout',
     'CONFIG SET maxmemory 2mb timeout 3', 'CONFIG GET timeout', 'CONFIG SET maxmemory 0 timeout 0', 'CONFIG SET maxmemory x timeout 7', 'CONFIG GET timeout',
     'CONFIG RESETSTAT', 'CONFIG REWRITE', 'CONFIG NOSUCH', 'CONFIG', 'CONFIG GET', 'CONFIG SET a', 'CONFIG SET timeout 1 timeout 2', 'CONFIG SET port 1 port 2',
   ],
@@ -61,6 +61,11 @@ describe.runIf(hasReference())('beside redis-server', () => {
   it.each(cases)('%s answers alike in RESP%i', async (family, protocol) => {
     const [redis, ours] = await Promise.all(servers.map((server) => ask(server, protocol, requests[family]!)));
     expect(ours).toEqual(redis);
+  });
+
+  it('CONFIG HELP has the same lines, and those of INFO, which the reference lacks', async () => {
+    const [redis, ours] = await Promise.all(servers.map((server) => ask(server, 2, ['CONFIG HELP'])));
+    expect(ours![0]!.replace('*13', '*11').replace(/\+INFO <pattern>\r\n.*\r\n/, '')).toBe(redis![0]);
   });
 
   it('INFO modules names the built-in modules, which the reference may lack', async () => {
