@@ -156,9 +156,8 @@ export class LocalCommands {
   #executeRow(call: AnyDoorCall): Promise<void> | void {
     const hasItsNode = isForAnyDoorOf[call.id] || call.server === this.#parts.services.wholeNode;
     assert(hasItsNode, 'a command about the node is executed by the main thread');
-    const row = rows[call.id] as DoorCommand | ShardCommand;
-    if ('acrossNodes' in row) return row.acrossNodes!(call as DoorCall);
-    return (row as DoorCommand).execute(call as DoorCall);
+    const row = rows[call.id] as DoorCommand & Pick<ShardCommand, 'acrossNodes'>;
+    return row.acrossNodes === undefined ? row.execute(call as DoorCall) : row.acrossNodes(call as DoorCall);
   }
 
   /**
