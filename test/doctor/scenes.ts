@@ -164,7 +164,11 @@ export const incidents: Readonly<Record<string, Incident>> = {
     set('maxmemory', '200mb'),
     every(20, 5, () => ['SET', `report:${serial++}`, text(8000), 'EX', 86_400]),
   ],
-  'large-key': [/^large-key the key events/, fill(1000, "'RPUSH', 'events', string.rep('x', 80000)")],
+  'large-key': [
+    /^large-key the key events/,
+    set('value-compression', 'no'),
+    fill(1000, "'RPUSH', 'events', string.rep('x', 80000)"),
+  ],
   'values-in-scripts': [/^script-churn .*culprit/, every(20, 2, () => ['EVAL', `return ${serial++}`, 0])],
   'mass-expiry': [/^mass-expiry /, fill(50_000, "'SET', 'offer:' .. i, i, 'PX', 3000")],
   flushes: [/^flushed .*FLUSHDB.*culprit/, every(1000, 1, () => ['FLUSHDB'])],

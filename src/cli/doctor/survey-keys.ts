@@ -10,6 +10,7 @@ import type { Prefix, PrefixReport } from '../../observe/prefixes/report.ts';
 import { type Client, type Endpoint, withClient } from '../connect.ts';
 
 type Report = PrefixReport & { readonly atMs: number };
+type Ask = (pattern: string) => Promise<Report>;
 
 const apartMs = 1000;
 const silenceMsMax = 30_000;
@@ -23,26 +24,28 @@ export async function surveyKeys(
   watch: Watch,
 ): Promise<Survey | undefined> {
   const options = { ...access, silenceMsMax, returnsBuffers: true };
-  return await withClient(address, options, (client) => survey(client, isGrowing(watch))).catch(() => undefined);
+  return await withClient(address, options, (client) => survey(client, watch)).catch(() => undefined);
 }
 
-async function survey(client: Client, seeksGrowth: boolean): Promise<Survey> {
-  const before = await report(client, '*');
-  const top = largest(before.prefixes, ({ bytes }) => bytes);
+async function survey(client: Client, watch: Watch): Promise<Survey> {
+  const first = await report(client, '*', []);
+  const top = largest(first.prefixes, ({ bytes }) => bytes);
   const heaviest = top && narrowest(top, ({ bytes }) => bytes);
-  if (!seeksGrowth) return { heaviest };
+  if (!isGrowing(watch)) return { heaviest };
+  // Compression comes in bursts, which hide the growth of a second.
+  const compresses = watch.info.has('compression_saved_bytes');
+  const ask: Ask = (pattern) => report(client, pattern, compresses ? ['UNCOMPRESSED'] : []);
+  const before = compresses ? await ask('*') : first;
   let after = before;
   // A client that writes in bursts may add nothing between two reports. Exact ones are of few keys, and cheap.
   for (let i = 0; i < attemptsMax && after.persistentBytes - before.persistentBytes < gainBytesMin; i++) {
     await delay(apartMs);
-    after = await report(client, '*');
+    after = await ask('*');
     if (!after.isExact) break;
   }
   const persistentPerSecond = growthPerSecond(before, after);
   const growing =
-    persistentPerSecond <= 0
-      ? undefined
-      : (compare(before, after) ?? (await probe(client, after, persistentPerSecond)));
+    persistentPerSecond <= 0 ? undefined : (compare(before, after) ?? (await probe(ask, after, persistentPerSecond)));
   return { heaviest, persistentPerSecond, growing };
 }
 
@@ -58,20 +61,21 @@ function compare(before: Report, after: Report): Prefix | undefined {
 }
 
 /** The sums of a report are always exact, so this asks for the likeliest prefixes one by one. */
-async function probe(client: Client, all: Report, totalPerSecond: number): Promise<Prefix | undefined> {
+async function probe(ask: Ask, all: Report, totalPerSecond: number): Promise<Prefix | undefined> {
   const candidates = all.prefixes
     .filter(({ persistentKeyCount }) => persistentKeyCount > 0)
     .toSorted((a, b) => recentBytesOf(b) - recentBytesOf(a) || b.persistentBytes - a.persistentBytes);
   for (const prefix of candidates.slice(0, candidatesMax)) {
-    const before = await report(client, prefix.pattern);
+    const before = await ask(prefix.pattern);
     await delay(apartMs);
-    if (growthPerSecond(before, await report(client, prefix.pattern)) >= totalPerSecond / 4) return prefix;
+    if (growthPerSecond(before, await ask(prefix.pattern)) >= totalPerSecond / 4) return prefix;
   }
   return undefined;
 }
 
-async function report(client: Client, pattern: string): Promise<Report> {
-  const reply = await client.call('MEMORY', 'PREFIXES', 'IDLE', recentSeconds, 'MATCH', Buffer.from(pattern, 'latin1'));
+async function report(client: Client, pattern: string, options: readonly string[]): Promise<Report> {
+  const match = Buffer.from(pattern, 'latin1');
+  const reply = await client.call('MEMORY', 'PREFIXES', 'IDLE', recentSeconds, 'MATCH', match, ...options);
   return { ...(JSON.parse((reply as Buffer).toString('latin1')) as PrefixReport), atMs: performance.now() };
 }
 

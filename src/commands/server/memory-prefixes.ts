@@ -27,10 +27,12 @@ const options = new CommandOptions<Asked, DoorCall>()
     asked.idleSeconds = call.int(i);
     if (!(asked.idleSeconds >= 0)) call.fail(errors.notInteger);
   });
+const uncompressed = options.flag('uncompressed');
 
 export const memoryPrefixes = doorRow('prefixes', {
   arity: -2, flags: ['noscript', 'no_multi', 'skip_slowlog'], acl: ['dangerous'], isInternal: true, showsData: true,
-  since: '9.0.0', summary: 'Tells the memory of keys by prefix.', syntax: 'MEMORY PREFIXES [MATCH pattern] [DB index] [IDLE seconds]',
+  since: '9.0.0', summary: 'Tells the memory of keys by prefix.',
+  syntax: 'MEMORY PREFIXES [MATCH pattern] [DB index] [IDLE seconds] [UNCOMPRESSED]',
   complexity: 'O(N) with N keys, in steps between other commands',
   async execute(call) {
     const { server: { access, keySurveys }, session } = call;
@@ -40,7 +42,7 @@ export const memoryPrefixes = doorRow('prefixes', {
       match: asked.match,
       idleSeconds: asked.idleSeconds,
       visibleIn: (db) => (db === (asked.db ?? db) ? access.keyPatternsOf(session, call.id, 'read', db) : []),
-      isRestricted: session.who.account.isRestricted,
+      isRestricted: session.who.account.isRestricted || uncompressed.at !== 0,
       isWanted: () => !session.connection.isClosed,
     });
     call.reply.bulkLatin1(JSON.stringify(report));
