@@ -18,7 +18,12 @@ export async function compareSerialized(reference: RespClient, subject: RespClie
 }
 
 /** Names the keys of `from` whose dump does not make in `to` what it should. */
-async function lost(from: RespClient, to: RespClient, names: readonly Buffer[], isReference: boolean): Promise<string[]> {
+async function lost(
+  from: RespClient,
+  to: RespClient,
+  names: readonly Buffer[],
+  isReference: boolean,
+): Promise<string[]> {
   const payloads: Buffer[][] = [];
   for (const client of [from, to]) payloads.push(await client.pipelineRaw(names.map((name) => ['DUMP', name])));
   const replies = await to.pipelineRaw(names.flatMap((name, i): Word[][] => [

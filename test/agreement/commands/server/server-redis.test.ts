@@ -11,7 +11,8 @@ import { connect, startReference, startTessera } from '../../../support/start-se
 
 const requests: Readonly<Record<string, readonly string[]>> = {
   CONFIG: [
-    'CONFIG HELP x', 'CONFIG GET maxmemory', 'CONFIG GET maxmemory maxmemory', 'CONFIG GET "" nosuch', 'CONFIG SET maxmemory 1mb timeout',
+    'CONFIG HELP x', 'CONFIG GET maxmemory', 'CONFIG GET maxmemory maxmemory', 'CONFIG GET "" nosuch',
+    'CONFIG SET maxmemory 1mb timeout',
     'CONFIG SET maxmemory 2mb timeout 3', 'CONFIG GET timeout', 'CONFIG SET maxmemory 0 timeout 0', 'CONFIG SET maxmemory x timeout 7', 'CONFIG GET timeout',
     'CONFIG RESETSTAT', 'CONFIG REWRITE', 'CONFIG NOSUCH', 'CONFIG', 'CONFIG GET', 'CONFIG SET a', 'CONFIG SET timeout 1 timeout 2', 'CONFIG SET port 1 port 2',
   ],
