@@ -12,6 +12,7 @@
  */
 import { copyBytes } from '../base/copy-bytes.ts';
 import { compareBytes } from '../base/compare-bytes.ts';
+import { withRoom } from '../base/with-room.ts';
 import { Purpose, type Arena } from '../memory/arena.ts';
 
 const tableWord = 8;
@@ -253,6 +254,14 @@ export class Waits {
   /** Returns the bytes of a wait. The offsets of its arguments count from there: those in the arena need over 32 bits. */
   bytesOf(wait: number): Uint8Array {
     return this.#arena.u8.subarray(wait * 8, wait * 8 + this.#arena.capacityBytes(wait));
+  }
+
+  /** Copies those bytes to `target`, or to a longer array. Returns the one that has them. */
+  copyTo(target: Uint8Array, wait: number): Uint8Array {
+    const length = this.#arena.capacityBytes(wait);
+    const bytes = withRoom(target, length);
+    copyBytes(bytes, 0, this.#arena.u8, wait * 8, length);
+    return bytes;
   }
 
   setCalled(wait: number): void {

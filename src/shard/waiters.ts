@@ -73,6 +73,8 @@ export class Waiters implements KeyWaits {
   #claim = 0;
   #bytes: Uint8Array = new Uint8Array(0);
   #used = 0;
+  /** A copy of the wait whose command is executed. A view of the arena for each would take microseconds. */
+  #commandBytes: Uint8Array = new Uint8Array(0);
   /** Each comes behind so many bytes of the part's news. */
   readonly #messages: (Message & { readonly newsBytes: number })[] = [];
 
@@ -110,8 +112,7 @@ export class Waiters implements KeyWaits {
       const direct = this.beginDirect?.();
       if (direct === undefined) return false;
       this.#noteRun(direct.number, direct.context);
-    } else if (this.#state === State.again) {
-      this.#state = State.waits;
+    } else if (this.goOn()) {
       return true;
     }
     if (this.#control.claims[call.connection] !== this.#claim) return true;
@@ -126,6 +127,12 @@ export class Waiters implements KeyWaits {
     call.host.noteUncalled();
     this.#stream.postpone();
     call.reply.raw(blocked.set(timeoutMs, cursor).bytes, 0, blocked.bytes.length);
+    return true;
+  }
+
+  goOn(): boolean {
+    if (this.#state !== State.again) return false;
+    this.#state = State.waits;
     return true;
   }
 
@@ -147,6 +154,7 @@ export class Waiters implements KeyWaits {
       this.#serveLine(ready, ready.waits.takeReady());
       hasServed = true;
     }
+    if (this.#commandBytes.length > waiterKeptBytes) this.#request.bytes = this.#commandBytes = new Uint8Array(0);
     if (hasServed && keyspaces.every(({ waits }) => waits.count === 0)) this.#call.host.watchesChanged();
   }
 
@@ -188,21 +196,25 @@ export class Waiters implements KeyWaits {
   #serveLine(keyspace: Keyspace, line: number): void {
     const { waits } = keyspace;
     if (waits.first(line) === 0) return waits.close(line);
+    const slot = slotOf(keyspace, line);
+    let type = typeWaitedFor(keyspace, line, slot);
     for (let wait = waits.first(line), next = 0; wait !== 0; wait = next) {
       next = waits.word(wait, WaitWord.next);
       if (this.#isOver(waits, wait)) {
         waits.remove(wait);
         continue;
       }
-      const type = typeWaitedFor(keyspace, line);
       if (type === noType && !waits.wantsAnyChange(line)) return;
       if (!accepts(waits, wait, type)) continue;
       if (!this.#isHeld(waits.word(wait, WaitWord.target))) return this.#callDoor(waits, wait);
       const client = waits.word(wait, WaitWord.client);
-      this.#load(this.#readyWaitsLike({ keyspace, wait }));
+      const hasOtherLines = findReady(this.#call.heldKeyspaces()) !== undefined;
+      if (hasOtherLines) this.#loadFirstOf(this.#readyWaitsLike({ keyspace, wait }));
+      else this.#load(waits, wait, slot);
       if (!this.#isServed(waits, wait)) continue;
       for (const held of this.#call.heldKeyspaces()) held.waits.release(client);
       if (this.lockedKeyspaces.length > 0) this.#releaseEverywhere(client);
+      type = typeWaitedFor(keyspace, line, slot);
     }
   }
 
@@ -246,17 +258,23 @@ export class Waiters implements KeyWaits {
     return all.toSorted((one, other) => one.keyspace.waits.word(one.wait, WaitWord.rank) - other.keyspace.waits.word(other.wait, WaitWord.rank));
   }
 
-  /** Makes the request the command about the first of these keys, or about all if they are streams. */
-  #load(all: readonly Ready[]): void {
-    const { keyspace, keyspace: { waits }, wait } = all[0]!;
+  /** Makes the request the command of a wait. */
+  #load(waits: Waits, wait: number, slot: number): void {
     const request = this.#request;
     request.id = waits.word(wait, WaitWord.id);
     request.argc = waits.word(wait, WaitWord.argc);
-    request.slot = slotOf(keyspace, waits.word(wait, WaitWord.line));
+    request.slot = slot;
     if (request.argc * 2 > request.args.length) request.args = withRoom(request.args, request.argc * 2);
     for (let word = 0; word < request.argc * 2; word++) request.args[word] = waits.word(wait, WaitWord.args + word);
-    request.bytes = waits.bytesOf(wait);
-    if (all.length === 1 || waits.word(wait, WaitWord.type) !== ValueType.stream) return;
+    request.bytes = this.#commandBytes = waits.copyTo(this.#commandBytes, wait);
+  }
+
+  /** Makes the request the command about the first of these keys, or about all if they are streams. */
+  #loadFirstOf(all: readonly Ready[]): void {
+    const { keyspace, wait } = all[0]!;
+    const request = this.#request;
+    this.#load(keyspace.waits, wait, slotOf(keyspace, keyspace.waits.word(wait, WaitWord.line)));
+    if (all.length === 1 || keyspace.waits.word(wait, WaitWord.type) !== ValueType.stream) return;
     // A command about one stream ends with its key and an id.
     const keyAt = request.argc - 2;
     const options = Array.from({ length: keyAt }, (_, i) => argumentOf(all[0]!, i));
@@ -267,7 +285,6 @@ export class Waiters implements KeyWaits {
   /** Executes the request for the client of a wait; false if it goes on waiting. */
   #isServed(waits: Waits, wait: number): boolean {
     const call = this.#call;
-    const request = this.#request;
     const context = waits.word(wait, WaitWord.context);
     const { db, connection, noTouch } = call;
     call.db = contextDb(context);
@@ -278,7 +295,7 @@ export class Waiters implements KeyWaits {
     const start = this.#used;
     const newsBytes = this.#news.length;
     const fromMs = this.#clock.now();
-    this.#answerApart(contextResp(context), () => { call.executeMade(request); });
+    this.#executeApart(contextResp(context));
     // An error that comes before the claim answers the client, too.
     const isServed = this.#stateAfter() === State.claimed;
     if (isServed) {
@@ -300,8 +317,8 @@ export class Waiters implements KeyWaits {
     return this.#state;
   }
 
-  /** Has `execute` write its reply behind those that are kept here. */
-  #answerApart(resp: 2 | 3, execute: () => void): void {
+  /** Executes the request, and has it write its reply behind those that are kept here. */
+  #executeApart(resp: 2 | 3): void {
     const { reply } = this.#call;
     const { bytes, pos, end, sink, resp: formerResp } = reply;
     reply.bytes = this.#bytes;
@@ -309,7 +326,7 @@ export class Waiters implements KeyWaits {
     reply.end = this.#bytes.length;
     reply.sink = buffer;
     reply.resp = resp;
-    execute();
+    this.#call.executeMade(this.#request);
     this.#bytes = reply.bytes;
     this.#used = reply.pos;
     reply.bytes = bytes;
@@ -339,8 +356,8 @@ function slotOf({ waits, arena }: Keyspace, line: number): number {
   return keySlot(arena.u8, waits.keyOffset(line), waits.keyBytes(line));
 }
 
-function typeWaitedFor(keyspace: Keyspace, line: number): number {
+function typeWaitedFor(keyspace: Keyspace, line: number, slot = slotOf(keyspace, line)): number {
   const { waits, arena } = keyspace;
-  const entry = keyspace.find(waits.databaseOf(line), slotOf(keyspace, line), arena.u8, waits.keyOffset(line), waits.keyBytes(line));
+  const entry = keyspace.find(waits.databaseOf(line), slot, arena.u8, waits.keyOffset(line), waits.keyBytes(line));
   return entry === 0 ? noType : typeOfKey(arena, entry);
 }

@@ -52,7 +52,10 @@ export class ReadOptions {
 
   /** Returns the command about key `i` alone, with the id behind which its entries are wanted. */
   wordsAbout(i: number, id: Uint8Array): KeyWait['words'] {
-    return [...Array.from({ length: this.keysAt }, (_, at) => at), this.keysAt + i, id];
+    const words: (number | Uint8Array)[] = [];
+    for (let at = 0; at < this.keysAt; at++) words.push(at);
+    words.push(this.keysAt + i, id);
+    return words;
   }
 
   /** How many entries of one stream may still be returned. */

@@ -9,6 +9,7 @@ import * as streamErrors from '../../protocol/stream-errors.ts';
 import { StreamId } from '../../structures/stream-id.ts';
 import { TreeCursor } from '../../structures/tree-cursor.ts';
 import type { Call } from '../call/call.ts';
+import type { KeyWait } from '../call/key-waits.ts';
 import { logClaimed, logDelivered, logGroupId, logSeen, meetConsumer, noteAsked } from './group-effects.ts';
 import { claimForReading, findClaimable, pendingReplyBytes, replyNeverDelivered } from './read-claim.ts';
 import { findGroup, findGroupForWrite, FoundGroup } from './group-lookup.ts';
@@ -105,10 +106,15 @@ function serveSeveral(call: Call, read: GroupRead): void {
 
 /** Makes the client wait for new entries. Returns false if it does not wait. */
 function mayWait(call: Call, read: GroupRead): boolean {
-  if (!read.options.blocks) return false;
-  return call.host.waits.begin(read.options.blockMs, Array.from({ length: read.options.keyCount }, (_, i) => (
-    { key: read.options.keysAt + i, type: ValueType.stream, words: read.options.wordsAbout(i, newEntries), wantsAnyChange: true }
-  )));
+  const { options } = read;
+  if (!options.blocks) return false;
+  if (call.host.waits.goOn()) return true;
+  const waits: KeyWait[] = [];
+  for (let i = 0; i < options.keyCount; i++) {
+    const words = options.wordsAbout(i, newEntries);
+    waits.push({ key: options.keysAt + i, type: ValueType.stream, words, wantsAnyChange: true });
+  }
+  return call.host.waits.begin(options.blockMs, waits);
 }
 
 /** Finds the group of key `i` and reads its id; false after an error. */
