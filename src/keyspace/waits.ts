@@ -12,7 +12,6 @@
  */
 import { copyBytes } from '../base/copy-bytes.ts';
 import { compareBytes } from '../base/compare-bytes.ts';
-import { withRoom } from '../base/with-room.ts';
 import { Purpose, type Arena } from '../memory/arena.ts';
 
 const tableWord = 8;
@@ -256,10 +255,10 @@ export class Waits {
     return this.#arena.u8.subarray(wait * 8, wait * 8 + this.#arena.capacityBytes(wait));
   }
 
-  /** Copies those bytes to `target`, or to a longer array. Returns the one that has them. */
+  /** Copies those bytes to `target` or a longer array, and returns that. Executing on a new view takes microseconds. */
   copyTo(target: Uint8Array, wait: number): Uint8Array {
     const length = this.#arena.capacityBytes(wait);
-    const bytes = withRoom(target, length);
+    const bytes = length <= target.length ? target : new Uint8Array(length);
     copyBytes(bytes, 0, this.#arena.u8, wait * 8, length);
     return bytes;
   }

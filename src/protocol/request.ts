@@ -3,6 +3,7 @@
  * command after the other, so nothing is allocated for them. Whoever needs a command for longer has to copy it.
  */
 import { copyOf } from '../base/copy-bytes.ts';
+import { withRoom } from '../base/with-room.ts';
 import { equalsIgnoreCase, latin1 } from './ascii.ts';
 
 /** V8 keeps an array of up to 64 bytes within its object, which is worth it since there is one for each client. */
@@ -46,6 +47,13 @@ export class Request {
       offset += length;
     }
     return request;
+  }
+
+  /** Takes the offsets and lengths of `argc` arguments from `words[at]` on. */
+  takeArguments(words: Int32Array, at: number, argc: number): void {
+    this.argc = argc;
+    this.args = withRoom(this.args, argc * 2);
+    for (let i = 0; i < argc * 2; i++) this.args[i] = words[at + i]!;
   }
 
   /** Returns the position of argument `i` in `bytes`. */

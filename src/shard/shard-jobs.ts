@@ -128,7 +128,6 @@ export class ShardJobs {
     return this.#expiry.untilNextMs();
   }
 
-  /** A shard without memory to give back is looked at only when its rings are due. */
   /** Has the shard's rings and all its free pages given back in its next steps. */
   purge(): void {
     this.#secondsSinceShrink = ringShrinkSeconds;
@@ -139,6 +138,7 @@ export class ShardJobs {
     return this.#isPurging;
   }
 
+  /** A shard without memory to give back is looked at only when its rings are due. */
   everySecond(): void {
     const { control, stats } = this.#parts;
     this.#mustProbeDisk = (this.#keyspace.cold?.errno ?? 0) !== 0;

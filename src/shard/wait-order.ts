@@ -7,7 +7,6 @@
  * A direct command has no place in the queues. It keeps the same order by locking those shards, with their queues empty.
  */
 import { assert } from '../base/assert.ts';
-import { withRoom } from '../base/with-room.ts';
 import type { Control } from '../channel/control.ts';
 import { comparePositions } from '../channel/position.ts';
 import {
@@ -92,10 +91,8 @@ export class WaitOrder {
     request.at = bytesOffset + i32[run + runWord.base]!;
     for (let left = i32[run + runWord.commands]!, at = firstCommandOf(i32, run); left > 0; left--, at += 2 + commandArgc(i32[at]!) * 2) {
       request.id = commandId(i32[at]!);
-      request.argc = commandArgc(i32[at]!) - linesArgc(i32[at + 1]!);
       request.slot = i32[at + 1]!;
-      if (request.argc * 2 > request.args.length) request.args = withRoom(request.args, request.argc * 2);
-      for (let word = 0; word < request.argc * 2; word++) request.args[word] = i32[at + 2 + word]!;
+      request.takeArguments(i32, at + 2, commandArgc(i32[at]!) - linesArgc(i32[at + 1]!));
       if (mayServeWaiters(request, contextDb(context), this.#keyspaces, this.#control.scripts)) return true;
     }
     return false;

@@ -12,7 +12,6 @@ import { waiterKeptBytes } from '../base/capacities.ts';
 import type { Clock } from '../base/clock.ts';
 import { empty } from '../base/empty.ts';
 import { keySlot } from '../base/crc16.ts';
-import { withRoom } from '../base/with-room.ts';
 import { BlockedReply } from '../channel/blocked-reply.ts';
 import { claimOf, type Control, releasedClaim, Setting } from '../channel/control.ts';
 import type { NewsWriter } from '../channel/news.ts';
@@ -73,8 +72,6 @@ export class Waiters implements KeyWaits {
   #claim = 0;
   #bytes: Uint8Array = new Uint8Array(0);
   #used = 0;
-  /** A copy of the wait whose command is executed. A view of the arena for each would take microseconds. */
-  #commandBytes: Uint8Array = new Uint8Array(0);
   /** Each comes behind so many bytes of the part's news. */
   readonly #messages: (Message & { readonly newsBytes: number })[] = [];
 
@@ -112,7 +109,8 @@ export class Waiters implements KeyWaits {
       const direct = this.beginDirect?.();
       if (direct === undefined) return false;
       this.#noteRun(direct.number, direct.context);
-    } else if (this.goOn()) {
+    } else if (this.#state === State.again) {
+      this.#state = State.waits;
       return true;
     }
     if (this.#control.claims[call.connection] !== this.#claim) return true;
@@ -127,12 +125,6 @@ export class Waiters implements KeyWaits {
     call.host.noteUncalled();
     this.#stream.postpone();
     call.reply.raw(blocked.set(timeoutMs, cursor).bytes, 0, blocked.bytes.length);
-    return true;
-  }
-
-  goOn(): boolean {
-    if (this.#state !== State.again) return false;
-    this.#state = State.waits;
     return true;
   }
 
@@ -154,7 +146,7 @@ export class Waiters implements KeyWaits {
       this.#serveLine(ready, ready.waits.takeReady());
       hasServed = true;
     }
-    if (this.#commandBytes.length > waiterKeptBytes) this.#request.bytes = this.#commandBytes = new Uint8Array(0);
+    if (this.#request.bytes.length > waiterKeptBytes) this.#request.release();
     if (hasServed && keyspaces.every(({ waits }) => waits.count === 0)) this.#call.host.watchesChanged();
   }
 
@@ -210,7 +202,7 @@ export class Waiters implements KeyWaits {
       const client = waits.word(wait, WaitWord.client);
       const hasOtherLines = findReady(this.#call.heldKeyspaces()) !== undefined;
       if (hasOtherLines) this.#loadFirstOf(this.#readyWaitsLike({ keyspace, wait }));
-      else this.#load(waits, wait, slot);
+      else this.#load(keyspace, wait, slot);
       if (!this.#isServed(waits, wait)) continue;
       for (const held of this.#call.heldKeyspaces()) held.waits.release(client);
       if (this.lockedKeyspaces.length > 0) this.#releaseEverywhere(client);
@@ -259,21 +251,19 @@ export class Waiters implements KeyWaits {
   }
 
   /** Makes the request the command of a wait. */
-  #load(waits: Waits, wait: number, slot: number): void {
+  #load({ waits, arena }: Keyspace, wait: number, slot: number): void {
     const request = this.#request;
     request.id = waits.word(wait, WaitWord.id);
-    request.argc = waits.word(wait, WaitWord.argc);
     request.slot = slot;
-    if (request.argc * 2 > request.args.length) request.args = withRoom(request.args, request.argc * 2);
-    for (let word = 0; word < request.argc * 2; word++) request.args[word] = waits.word(wait, WaitWord.args + word);
-    request.bytes = this.#commandBytes = waits.copyTo(this.#commandBytes, wait);
+    request.takeArguments(arena.i32, wait * 2 + WaitWord.args, waits.word(wait, WaitWord.argc));
+    request.bytes = waits.copyTo(request.bytes, wait);
   }
 
   /** Makes the request the command about the first of these keys, or about all if they are streams. */
   #loadFirstOf(all: readonly Ready[]): void {
     const { keyspace, wait } = all[0]!;
     const request = this.#request;
-    this.#load(keyspace.waits, wait, slotOf(keyspace, keyspace.waits.word(wait, WaitWord.line)));
+    this.#load(keyspace, wait, slotOf(keyspace, keyspace.waits.word(wait, WaitWord.line)));
     if (all.length === 1 || keyspace.waits.word(wait, WaitWord.type) !== ValueType.stream) return;
     // A command about one stream ends with its key and an id.
     const keyAt = request.argc - 2;
@@ -291,13 +281,14 @@ export class Waiters implements KeyWaits {
     call.connection = waits.word(wait, WaitWord.client);
     call.noTouch = (contextFlags(context) & RequestFlag.noTouch) !== 0;
     this.#claim = waits.word(wait, WaitWord.claim);
-    this.#state = State.again;
+    this.#state = State.again as number;
     const start = this.#used;
     const newsBytes = this.#news.length;
     const fromMs = this.#clock.now();
     this.#executeApart(contextResp(context));
     // An error that comes before the claim answers the client, too.
-    const isServed = this.#stateAfter() === State.claimed;
+    if (this.isServing) this.claim();
+    const isServed = this.#state === State.claimed;
     if (isServed) {
       this.#control.servingNs[call.connection] = Math.max(0, Math.min(2 ** 31 - 1, (this.#clock.now() - fromMs) * 1e6));
       const length = (contextFlags(context) & RequestFlag.silent) === 0 ? this.#used - start : 0;
@@ -310,11 +301,6 @@ export class Waiters implements KeyWaits {
     call.connection = connection;
     call.noTouch = noTouch;
     return isServed;
-  }
-
-  #stateAfter(): number {
-    if (this.#state === State.again) this.claim();
-    return this.#state;
   }
 
   /** Executes the request, and has it write its reply behind those that are kept here. */

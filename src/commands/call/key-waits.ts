@@ -14,8 +14,6 @@ export interface KeyWaits {
    * nothing then. `cursor` takes the place of argument 2 if the door sends the command again.
    */
   begin(timeoutMs: number, waits: readonly KeyWait[], cursor?: number): boolean;
-  /** Has a client that waits already go on waiting, which spares the arguments of `begin`. False for any other. */
-  goOn(): boolean;
   /** Whether the command is that of a client who waits already. */
   readonly isServing: boolean;
   /** Ends what the client has waited for in the shards held, and looks after those who stand behind it. */
@@ -36,6 +34,4 @@ export interface KeyWait {
 }
 
 /** The waits of calls whose client never waits. */
-export const noKeyWaits: KeyWaits = {
-  claim: () => true, begin: () => false, goOn: () => false, isServing: false, settle() {},
-};
+export const noKeyWaits: KeyWaits = { claim: () => true, begin: () => false, isServing: false, settle() {} };

@@ -108,9 +108,9 @@ function serveSeveral(call: Call, read: GroupRead): void {
 function mayWait(call: Call, read: GroupRead): boolean {
   const { options } = read;
   if (!options.blocks) return false;
-  if (call.host.waits.goOn()) return true;
   const waits: KeyWait[] = [];
-  for (let i = 0; i < options.keyCount; i++) {
+  // A client that waits already keeps its place in the line.
+  for (let i = 0; i < options.keyCount && !call.host.waits.isServing; i++) {
     const words = options.wordsAbout(i, newEntries);
     waits.push({ key: options.keysAt + i, type: ValueType.stream, words, wantsAnyChange: true });
   }

@@ -247,6 +247,23 @@ test.skipIf(subjectIsRedis()).each([
   expect([await read(worker), await read(second)]).toEqual([expected, expected]);
 });
 
+test.skipIf(subjectIsRedis())('consumers whose commands differ in length are served in turn', async () => {
+  const [main, first, second] = crowd.clients as [RespClient, RespClient, RespClient];
+  for (const key of ['{a}s', '{a}t']) await main.call('XGROUP', 'CREATE', key, 'g', '$', 'MKSTREAM');
+  const pairs = [['a', 'b'.repeat(3000)], ['c'.repeat(70_000), 'd'], ['e', 'f']] as const;
+  for (const [i, [one, other]] of pairs.entries()) {
+    const ids = [`${i + 1}-1`, `${i + 1}-2`] as const;
+    const entry = (key: string, id: string) => [key, [[id, ['n', String(i)]]]];
+    const add = (key: string, id: string) => ['XADD', key, id, 'n', i];
+    await haveWait(first, 'XREADGROUP', 'GROUP', 'g', one, 'BLOCK', 0, 'STREAMS', '{a}s', '{a}t', '>', '>');
+    await haveWait(second, 'XREADGROUP', 'GROUP', 'g', other, 'BLOCK', 0, 'STREAMS', '{a}s', '>');
+    await main.pipeline([['MULTI'], add('{a}s', ids[0]), add('{a}t', ids[0]), ['EXEC'], add('{a}s', ids[1])]);
+    expect(await read(first)).toEqual([entry('{a}s', ids[0]), entry('{a}t', ids[0])]);
+    expect(await read(second)).toEqual([entry('{a}s', ids[1])]);
+    expect(await main.call('XPENDING', '{a}s', 'g', '-', '+', 9, other)).toMatchObject([{ 0: ids[1] }]);
+  }
+});
+
 test('a server stops though clients wait', async () => {
   const server = await startSubject({ shards: 2 });
   const clients = await Promise.all(Array.from({ length: 3 }, async () => await connect(server)));
