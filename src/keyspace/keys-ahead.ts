@@ -15,6 +15,8 @@ import type { Keyspace } from './keyspace.ts';
 export const knownArgumentsMax = 256;
 /** No further command is added once there are so many keys. Their entries stay in the processor's first cache. */
 const keysAheadMax = 64;
+/** Fewer keys have too few misses to overlap. */
+const fetchedKeysMin = 4;
 const lineWords = 16;
 const nothing = new Int32Array(lineWords);
 /** The processor fetches the rest of a longer value by itself. */
@@ -137,8 +139,7 @@ export class KeysAhead {
    */
   fetch(): void {
     const { keys, length } = this;
-    // A single key has no misses to overlap.
-    if (this.#fetchCount < 2) return;
+    if (this.#fetchCount < fetchedKeysMin) return;
     this.#versions.fence();
     for (let at = 0; at < length; at++) {
       const key = keys[at]!;

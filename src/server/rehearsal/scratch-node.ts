@@ -60,6 +60,8 @@ const copiedSettings = [
   Setting.lfuLogFactor,
   Setting.lfuDecayMinutes,
   Setting.hllSparseMaxBytes,
+  Setting.mayHaveCold,
+  Setting.compressionIdleSeconds,
 ];
 
 export class ScratchNode {
