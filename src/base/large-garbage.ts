@@ -23,7 +23,7 @@ const burstSecondsMax = 60;
 const lookSeconds = 6;
 /** The least garbage that is worth a collection in the background, in bytes and as a share of the heap. */
 const lastingBytesMin = 3 * 1024 * 1024;
-const lastingShareMin = 1 / 12;
+const lastingShareMin = 1 / 24;
 
 let notedBytes = 0;
 let isCollectionDue = false;
@@ -152,9 +152,23 @@ const threadHeap: Heap = {
 /** For a thread with clients. */
 export const doorHeap: Heap = { ...threadHeap, collect: collectWithoutPause };
 
-/** A measurement of memory has V8 mark in the background, which needs turns of the event loop. */
 function collectWithoutPause(type: Parameters<Heap['collect']>[0]): unknown {
-  return type === 'minor' ? scavenge() : globalThis.gc && vm().measureMemory({ execution: 'eager' });
+  return type === 'minor' ? scavenge() : globalThis.gc && collectInBackground();
+}
+
+/**
+ * A measurement of memory has V8 mark in the background, which needs turns of the event loop. V8 empties pages that are
+ * mostly in use only in its mode of saving memory. That mode holds for all threads, and makes other collections pause.
+ * Where the launcher has not set its option, V8's options are left alone.
+ */
+async function collectInBackground(): Promise<void> {
+  const hasOption = process.execArgv.includes('--no-memory-saver-mode');
+  if (hasOption) v8().setFlagsFromString('--memory-saver-mode');
+  try {
+    await vm().measureMemory({ execution: 'eager' });
+  } finally {
+    if (hasOption) v8().setFlagsFromString('--no-memory-saver-mode');
+  }
 }
 
 let trim: (() => void) | undefined;

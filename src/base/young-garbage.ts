@@ -9,17 +9,24 @@ import { constants, PerformanceObserver, type PerformanceEntry } from 'node:perf
 import type { HeapSpaceInfo } from 'node:v8';
 import { v8 } from './lazy-modules.ts';
 
-const garbageBytesMin = 1024 * 1024;
+const garbageBytesMin = 512 * 1024;
 const usualRoomBytes = 2 * 1024 * 1024;
 
 let observer: PerformanceObserver | undefined;
 let isMarking = false;
+/** The size of the old objects at the last look. */
+let oldBytes = 0;
 
 /** Collects the young objects if there are enough. A thread that has work calls this several times a second. */
 export function collectYoungGarbage(): void {
   if (globalThis.gc === undefined) return;
   followMarking();
-  if ((youngSpace()?.space_used_size ?? 0) >= garbageBytesMin) scavenge();
+  const spaces = v8().getHeapSpaceStatistics();
+  const formerBytes = oldBytes;
+  oldBytes = spaces.reduce((sum, space) => sum + (space.space_name.startsWith('new_') ? 0 : space.space_used_size), 0);
+  // Only the end of marking frees old objects. Node reports that end in a turn, which a worker has once a second.
+  if (oldBytes <= formerBytes - garbageBytesMin) isMarking = false;
+  if ((youngSpace(spaces)?.space_used_size ?? 0) >= garbageBytesMin) scavenge();
 }
 
 /** Lets V8 shrink a room that has grown, which it does in a collection that follows a calm time. */
@@ -27,8 +34,8 @@ export function shrinkYoungRoom(): void {
   if (globalThis.gc !== undefined && (youngSpace()?.physical_space_size ?? 0) > usualRoomBytes) scavenge();
 }
 
-function youngSpace(): HeapSpaceInfo | undefined {
-  return v8().getHeapSpaceStatistics().find((space) => space.space_name === 'new_space');
+function youngSpace(spaces = v8().getHeapSpaceStatistics()): HeapSpaceInfo | undefined {
+  return spaces.find((space) => space.space_name === 'new_space');
 }
 
 /** Collects the young objects, unless V8 is marking old ones in the background: it would finish that in one pause. */
