@@ -71,7 +71,7 @@ export MALLOC_MMAP_THRESHOLD_="${MALLOC_MMAP_THRESHOLD_:-2097152}" MALLOC_TRIM_T
 # And fewer threads for V8's own work than there are processors (0 means one less): Node's default of four can take all of them
 # from the threads that execute commands. They compile a function for good only after ten thousand calls: before, much of it would
 # soon be compiled again, since long scripts come to new paths for a while.
-# The request path is many small functions and getters, so V8 may inline more. It keeps adding their offsets as 32-bit
+# The request path is many small functions, so V8 may inline more than it would. It keeps adding their offsets as 32-bit
 # integers: its feedback for sums of up to 53 bits costs several instructions each. Most loops there run once or twice,
 # so peeling and unrolling them would only make the compiler take half as long again.
 # V8 takes a thread that allocates nothing for idle, and would collect its heap several times over
@@ -79,7 +79,6 @@ export MALLOC_MMAP_THRESHOLD_="${MALLOC_MMAP_THRESHOLD_:-2097152}" MALLOC_TRIM_T
 # V8 records a function's types from its first call on, so that a path which the rehearsal takes once is known when
 # the function is compiled.
 # The baseline compiler is off: its code would take 4 MB in each thread, also for functions that are optimized since.
-# V8 would map its builtins again beside each thread's code, which adds 2 MB for each to the resident size.
 # Its mode of saving memory is off but for our own collections (base/large-garbage.ts).
 read -r options < "$root/src/node-options.txt"
 # shellcheck disable=SC2086

@@ -11,11 +11,16 @@ import { v8 } from './lazy-modules.ts';
 const semiSpaceMb = { shard: 16, door: 4, snapshot: 1, log: 1 } as const;
 /** V8 counts the young generation as this many semi-spaces. */
 const semiSpaceCount = 3;
+/** From a limit of 2 GB on, V8 maps its builtins again beside a thread's code, to call them faster. That takes 2 MB. */
+const smallHeapMb = 2000;
 
 export function threadLimits(kind: keyof typeof semiSpaceMb = 'shard'): ResourceLimits {
   // The flag would override the limit of every new thread. Threads that run already keep their sizes.
   v8().setFlagsFromString('--max-semi-space-size=0');
-  const limits = { maxYoungGenerationSizeMb: semiSpaceMb[kind] * semiSpaceCount };
+  const limits = {
+    maxYoungGenerationSizeMb: semiSpaceMb[kind] * semiSpaceCount,
+    ...((kind === 'log' || kind === 'snapshot') && { maxOldGenerationSizeMb: smallHeapMb }),
+  };
   // V8 reserves 512 MB of address space for the compiled code of each thread, and uses a few. Under `ulimit -v` the data needs that room.
   return hostLimits().addressSpaceBytes === Infinity ? limits : { ...limits, codeRangeSizeMb: 64 };
 }
