@@ -12,6 +12,7 @@ import { CommandStatistics } from './command-statistics.ts';
 import { coldValuesOf } from './info/cold-fields.ts';
 import { allStats, type InfoSource } from './info/info-source.ts';
 import { infoText, infoTextInSlices, takesLong } from './info/info.ts';
+import { linkOf } from './info/replication-section.ts';
 import { PlainInfo } from './info/plain-info.ts';
 import type { DoorTask, InfoContext, Viewer } from './info/section.ts';
 import { LatencyMonitor } from './latency-monitor.ts';
@@ -22,7 +23,7 @@ import {
 } from './memory-figures.ts';
 import { memoryReport } from './memory-report.ts';
 import { ProcessFigures } from './process-figures.ts';
-import type { ReplicationFigures } from './replication-figures.ts';
+import type { FollowingFigures, ReplicationFigures } from './replication-figures.ts';
 import { RequestLatencies } from './request-latencies.ts';
 import { Sampler } from './sampler.ts';
 import { Traffic } from './traffic.ts';
@@ -75,6 +76,11 @@ export class Observer {
     if (nowMs < this.#logLookDueMs) return;
     this.#logLookDueMs = nowMs + logLookMs;
     if (this.#source.config.values.appendonly) void this.logSizes.look(this.#logDirectory);
+  }
+
+  /** Returns the link to a primary that INFO shows. A member of a group has one while it loads. */
+  primaryLink(nowMs: number): FollowingFigures | undefined {
+    return linkOf({ source: this.#source, replication: this.#source.replication.figures(), nowMs });
   }
 
   /** Gives the latency monitor the longest waits of requests. Execution has its own events. */

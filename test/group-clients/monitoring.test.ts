@@ -60,6 +60,9 @@ test('alerts fire for a replica that loads and for a lost majority, and not for 
   await restart(replica, { awaitReady: false, config: { ...config, group, 'key-load-delay': '600000000' } });
   await until('the replica loads', async () => (await infoOf(replica).catch(() => undefined))?.get('loading') === '1');
   expect(await alertsOf(servers)).toEqual(['disconnected replica', 'link 1 down']);
+  const loading = await open(replica);
+  await loading.call('READONLY');
+  expect(await loading.call('ROLE')).toEqual(['slave', '127.0.0.1', primary.address.port, 'connect', -1]);
 
   await primary.kill();
   await until('the majority is lost', async () => {

@@ -8,7 +8,8 @@ export const role = doorRow('role', {
   since: '2.8.12', summary: 'Tells whether the server is a primary or a replica.', syntax: 'ROLE',
   execute(call: DoorCall) {
     const { server, reply } = call;
-    const { history: { offset }, following, replicas } = server.replication.figures();
+    const { history: { offset }, following: link, replicas } = server.replication.figures();
+    const following = link ?? server.observer.primaryLink(server.clock.now());
     if (following === undefined || presentsAsPrimary(call)) {
       const online = replicas.filter(({ state }) => state === 'online');
       reply.array(3);

@@ -40,7 +40,9 @@ export function replicationFields(context: ReplicationContext): readonly Field[]
 }
 
 /** A member of a group that loads its data is no primary, and a witness's link is up while it hears the primary. */
-function linkOf({ source, replication: { following }, nowMs }: ReplicationContext): FollowingFigures | undefined {
+export function linkOf(
+  { source, replication: { following }, nowMs }: Pick<ReplicationContext, 'source' | 'replication' | 'nowMs'>,
+): FollowingFigures | undefined {
   const { groupObserver: group, config } = source;
   const isLoading = source.group === undefined;
   if (group === undefined || !(isLoading || config.values.witness)) return following;
