@@ -13,7 +13,9 @@ import { EffectLog } from '../../effects/effect-log.ts';
 import { writeOut } from '../../effects/file-output.ts';
 import { type SnapshotHandle, SnapshotReader } from '../../effects/snapshot-logs.ts';
 import { doorAsStreamReader, StreamLog } from '../../effects/stream-log.ts';
+import { IdleCompression } from '../../eviction/idle-compression.ts';
 import { applyLimits } from '../../eviction/limits.ts';
+import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { StreamMerger } from '../../replication/stream-merger.ts';
 import { databaseCount, logBytes, type ScratchNode } from './scratch-node.ts';
 
@@ -189,7 +191,9 @@ export class FullMemory implements Mode {
     // Keys without an expiry stay, since later commands need them.
     const name = this.#node.pool.control.countsUses(0) ? 'volatile-lfu' : 'volatile-lru';
     settings[Setting.evictionPolicy] = evictionPolicies.findIndex((policy) => policy.name === name);
-    this.#limit(this.#node.pool.usedBytes);
+    // Writes expand the compressed values that are left, not all of which can be evicted.
+    const { usedBytes, keyspaces } = this.#node.pool;
+    this.#limit(keyspaces.reduce((sum, { compressed }) => sum + compressed.figure('savedBytes'), usedBytes));
   }
 
   tend(): void {}
@@ -202,6 +206,41 @@ export class FullMemory implements Mode {
     const { pool, clock } = this.#node;
     pool.control.settings[Setting.maxmemory] = bytes;
     applyLimits({ control: pool.control, keyspaces: pool.keyspaces, clock });
+  }
+}
+
+/** Values are compressed and keys have prefixes, as when they have been idle. Commands expand the values again. */
+export class Compressed implements Mode {
+  readonly #node: ScratchNode;
+
+  constructor(node: ScratchNode) {
+    this.#node = node;
+  }
+
+  begin(): void {
+    const { pool } = this.#node;
+    const { settings } = pool.control;
+    const idleSeconds = settings[Setting.compressionIdleSeconds]!;
+    settings[Setting.valueCompression] = 1;
+    settings[Setting.compressionIdleSeconds] = 0;
+    for (const keyspace of pool.keyspaces) this.#compress(keyspace);
+    settings[Setting.compressionIdleSeconds] = idleSeconds;
+  }
+
+  tend(): void {}
+
+  /** Otherwise a full memory would evict nothing. */
+  end(): void {
+    this.#node.pool.control.settings[Setting.valueCompression] = 0;
+  }
+
+  #compress(keyspace: Keyspace): void {
+    const { pool, clock } = this.#node;
+    const { control } = pool;
+    if (!control.locks.tryLock(keyspace.shard)) return;
+    keyspace.arena.refresh();
+    new IdleCompression(keyspace, control, clock).walkAll();
+    control.locks.unlock(keyspace.shard);
   }
 }
 

@@ -8,7 +8,7 @@
 import { renameForClients } from '../../commands/table/table.ts';
 import { followPlainBytes } from '../../shard/shared-limits.ts';
 import { type Exchange, Exchanges } from './exchanges.ts';
-import { AppendOnly, FullMemory, type Mode, Replica, Rounds, Snapshot, TakenLock } from './modes.ts';
+import { AppendOnly, Compressed, FullMemory, type Mode, Replica, Rounds, Snapshot, TakenLock } from './modes.ts';
 import type { ScratchClient } from './scratch-client.ts';
 import { type Model, ScratchNode } from './scratch-node.ts';
 
@@ -70,7 +70,7 @@ class Rehearsal {
       [appendOnly],
       [replica, fullMemory],
       [replica, appendOnly, snapshot, fullMemory],
-      [],
+      values['value-compression'] ? [new Compressed(node)] : [],
     ];
   }
 

@@ -18,6 +18,8 @@ function modelOf(changes: Partial<ConfigValues>) {
   const { settings } = control;
   settings[Setting.maxBulkBytes] = values['proto-max-bulk-len'];
   settings[Setting.evictionSamples] = values['maxmemory-samples'];
+  settings[Setting.mayHaveCold] = 1;
+  settings[Setting.compressionIdleSeconds] = values['value-compression-idle'];
   settings[Setting.clusterEnabled] = Number(values['cluster-enabled']);
   for (const [i, { directive }] of Object.values(valueLimits).entries())
     settings[Setting.valueLimits + i] = values[directive];
