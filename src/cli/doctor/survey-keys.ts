@@ -35,13 +35,15 @@ async function survey(client: Client, watch: Watch): Promise<Survey> {
   // Compression comes in bursts, which hide the growth of a second.
   const compresses = watch.info.has('compression_saved_bytes');
   const ask: Ask = (pattern) => report(client, pattern, compresses ? ['UNCOMPRESSED'] : []);
-  const before = compresses ? await ask('*') : first;
+  let before = compresses ? await ask('*') : first;
   let after = before;
   // A client that writes in bursts may add nothing between two reports. Exact ones are of few keys, and cheap.
   for (let i = 0; i < attemptsMax && after.persistentBytes - before.persistentBytes < gainBytesMin; i++) {
+    // Idle keys get prefixes in bursts too, so a report that has shrunk is the next one to compare with.
+    if (after.persistentBytes < before.persistentBytes) before = after;
     await delay(apartMs);
     after = await ask('*');
-    if (!after.isExact) break;
+    if (!after.isExact && after.persistentBytes >= before.persistentBytes) break;
   }
   const persistentPerSecond = growthPerSecond(before, after);
   const growing =
