@@ -37,7 +37,8 @@ test('young objects are collected again after marking, before the event loop has
     globalThis.young = objects(50_000);
     collectYoungGarbage();`;
   const flags = ['--expose-gc', '--trace-gc', '--no-concurrent-marking', '--no-warnings', '--input-type=module'];
-  const words = [...flags, '--min-semi-space-size=8', '--eval', program];
+  // Once V8 has compiled `objects`, at a time of its own, it would allocate them among the old ones.
+  const words = [...flags, '--min-semi-space-size=8', '--no-allocation-site-pretenuring', '--eval', program];
   const trace = execFileSync(process.execPath, words, { encoding: 'utf8' });
   expect(trace).toMatch(/forced finalization[^]*Scavenge.*testing;\s*$/);
 });
