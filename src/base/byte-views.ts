@@ -44,9 +44,9 @@ export class ViewCache {
     return this.take(bytes, bytes === this.#formerBytes ? this.#formerView : viewOf(bytes));
   }
 
-  /** Returns undefined for any array but the last. */
-  ofLast(bytes: Uint8Array): DataView | undefined {
-    return bytes === this.#bytes ? this.#view : undefined;
+  /** Returns undefined for any array but the last two. */
+  ofRecent(bytes: Uint8Array): DataView | undefined {
+    return bytes === this.#bytes ? this.#view : bytes === this.#formerBytes ? this.#formerView : undefined;
   }
 
   /** Returns undefined for an array without a view, unless it was also the last such array. */

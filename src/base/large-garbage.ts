@@ -20,9 +20,9 @@ const burstBytes = 24 * 1024 * 1024;
 const quietSecondsMin = 2;
 const burstSecondsMax = 60;
 /** The heap is judged by its smallest size in so many seconds, which leaves out young garbage. */
-const lookSeconds = 6;
+const lookSeconds = 4;
 /** The least garbage that is worth a collection in the background, in bytes and as a share of the heap. */
-const lastingBytesMin = 3 * 1024 * 1024;
+const lastingBytesMin = 2 * 1024 * 1024;
 const lastingShareMin = 1 / 24;
 
 let notedBytes = 0;

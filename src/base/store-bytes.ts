@@ -4,7 +4,7 @@
  */
 import { requestViews } from './byte-views.ts';
 import { copyUnshared } from './copy-bytes.ts';
-import { copyWords, WordCopier, WORDS_MOST_BYTES } from './word-copier.ts';
+import { copyFew, copyWords, WordCopier, WORDS_MOST_BYTES } from './word-copier.ts';
 
 const copier = new WordCopier();
 
@@ -22,7 +22,8 @@ export function storeArgument(
   offset: number,
   length: number,
 ): void {
-  const view = length >= 8 && length <= WORDS_MOST_BYTES ? requestViews.ofLast(source) : undefined;
+  const view = length <= WORDS_MOST_BYTES ? requestViews.ofRecent(source) : undefined;
   if (view === undefined) storeBytes(target.u8, targetOffset, source, offset, length);
+  else if (length < 8) copyFew(target.view, targetOffset, view, offset, length);
   else copyWords(target.view, targetOffset, view, offset, length);
 }

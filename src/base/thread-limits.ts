@@ -8,7 +8,7 @@ import { v8 } from './lazy-modules.ts';
  * thread that is in use. A script that builds 10,000 tables takes four times as long with 4 MB as with 16, and such scripts run in shards'
  * workers. Doors make few objects, and snapshots hardly any. The main thread's size is in src/node-options.txt.
  */
-const semiSpaceMb = { shard: 16, door: 4, snapshot: 1, log: 1 } as const;
+const semiSpaceMb = { shard: 16, search: 16, door: 1, snapshot: 1, log: 1 } as const;
 /** V8 counts the young generation as this many semi-spaces. */
 const semiSpaceCount = 3;
 /** From a limit of 2 GB on, V8 maps its builtins again beside a thread's code, to call them faster. That takes 2 MB. */
@@ -19,7 +19,7 @@ export function threadLimits(kind: keyof typeof semiSpaceMb = 'shard'): Resource
   v8().setFlagsFromString('--max-semi-space-size=0');
   const limits = {
     maxYoungGenerationSizeMb: semiSpaceMb[kind] * semiSpaceCount,
-    ...((kind === 'log' || kind === 'snapshot') && { maxOldGenerationSizeMb: smallHeapMb }),
+    ...(kind !== 'shard' && kind !== 'door' && { maxOldGenerationSizeMb: smallHeapMb }),
   };
   // V8 reserves 512 MB of address space for the compiled code of each thread, and uses a few. Under `ulimit -v` the data needs that room.
   return hostLimits().addressSpaceBytes === Infinity ? limits : { ...limits, codeRangeSizeMb: 64 };

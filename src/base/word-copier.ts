@@ -8,7 +8,7 @@ import { ViewCache } from './byte-views.ts';
 import { copyBytes, FILL_LEAST_BYTES } from './copy-bytes.ts';
 
 /** The length up to which a copy by words is faster than any native one. */
-export const WORDS_MOST_BYTES = 128;
+export const WORDS_MOST_BYTES = 256;
 const LEAST_BYTES = 8;
 const BLOCK_BYTES = 32;
 /** If both sides are aligned alike to eight bytes, the native call is faster beyond this length. */
@@ -54,6 +54,16 @@ export function copyWords(target: DataView, to: number, source: DataView, from: 
   // The last eight bytes are copied as one word. It may overlap the word before, which does no harm.
   if (at < length) target.setBigInt64(to + length - 8, source.getBigInt64(from + length - 8, true), true);
   return undefined;
+}
+
+/** Copies fewer than eight bytes. */
+export function copyFew(target: DataView, to: number, source: DataView, from: number, length: number): void {
+  if (length < 4) {
+    for (let at = 0; at < length; at++) target.setUint8(to + at, source.getUint8(from + at));
+  } else {
+    target.setInt32(to, source.getInt32(from, true), true);
+    target.setInt32(to + length - 4, source.getInt32(from + length - 4, true), true);
+  }
 }
 
 function isForNative(to: number, from: number, length: number): boolean {

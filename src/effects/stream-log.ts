@@ -12,6 +12,7 @@
  */
 import { assert, assertsAll } from '../base/assert.ts';
 import { streamMarksMax } from '../base/capacities.ts';
+import { sparseMemory } from '../base/sparse-memory.ts';
 import { firstCount } from '../base/head-start.ts';
 import { Sleep, sleep } from '../base/sleep.ts';
 import { readAfterAtomic } from '../channel/memory-order.ts';
@@ -50,7 +51,7 @@ export class StreamLog {
   static create(capacityBytes: number, logControl: LogControl, reader: LogReader): StreamLog {
     const log = EffectLog.create(capacityBytes, logControl, reader);
     log.words[LogWord.enabled] = 1;
-    const created = new StreamLog(log, new SharedArrayBuffer(firstMark * 4 + streamMarksMax * markBytes), reader);
+    const created = new StreamLog(log, sparseMemory(firstMark * 4 + streamMarksMax * markBytes), reader);
     const words = created.#words;
     words[publishedWord] = words[setWord] = words[takenWord] = firstCount('mark');
     words[positionWord] = log.head;

@@ -1,4 +1,5 @@
 /** The effects of several commands as one transaction: what each of them begins and ends is within it. */
+import { assert } from '../base/assert.ts';
 import type { ChangedKey } from './changed-key.ts';
 import { emitByDestination, noEffects } from './effects.ts';
 import type { Effects, EmitFor } from './effects.ts';
@@ -11,9 +12,12 @@ export class WholeEffects implements Effects {
     return this.#inner.enabled;
   }
 
-  begin(inner: Effects): void {
+  /** Returns where effects go until `end`. Those that go nowhere need no transaction. */
+  begin(inner: Effects): Effects {
     this.#inner = inner;
+    if (inner === noEffects) return inner;
     inner.beginTransaction();
+    return this;
   }
 
   /** Has the rest of the transaction go to the same log past other readers. */
@@ -21,9 +25,11 @@ export class WholeEffects implements Effects {
     this.#inner = inner;
   }
 
-  /** Returns where effects go from here on. */
-  end(): Effects {
+  /** Returns where effects go from here on, given where they go now. */
+  end(effects: Effects): Effects {
     const inner = this.#inner;
+    if (inner === noEffects) return effects === this ? inner : effects;
+    assert(effects === this, 'the effects of a transaction go where they have begun');
     inner.endTransaction();
     this.#inner = noEffects;
     return inner;

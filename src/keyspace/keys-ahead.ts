@@ -6,6 +6,7 @@
  * is found counts only for a reader, and only if nobody has held its shard exclusively since. All others look their key
  * up again, whatever earlier commands have done to it or to its table.
  */
+import { assertsAll } from '../base/assert.ts';
 import { hasKey } from '../structures/keyed-record.ts';
 import { findHomeBucket, likelyRecordOf } from '../structures/prefetch.ts';
 import { coldFlag, outsideFlag } from './entry.ts';
@@ -17,6 +18,11 @@ export const knownArgumentsMax = 256;
 const keysAheadMax = 64;
 /** Fewer keys have too few misses to overlap. */
 const fetchedKeysMin = 4;
+/**
+ * The buckets and entries of so many keys take some megabytes, and stay in the processor's caches. Tests and rehearsals
+ * have fewer, and lower this to fetch them all the same.
+ */
+export const cachedKeys = { countMax: assertsAll ? 0 : 50_000 };
 const lineWords = 16;
 const nothing = new Int32Array(lineWords);
 /** The processor fetches the rest of a longer value by itself. */
@@ -69,9 +75,10 @@ export class KeysAhead {
   readonly #versions: ShardVersions;
   #inHand = 0;
   #shift = 0;
-  /** The number of keys to fetch, and the hash of the last. Consecutive commands often have the same key. */
+  /** The number of keys to fetch, and the hash and slot of the last. Consecutive commands often have the same key. */
   #fetchCount = 0;
   #lastHash = 0;
+  #lastSlot = 0;
 
   constructor(keyspaces: readonly Keyspace[], versions: ShardVersions) {
     this.#versions = versions;
@@ -116,6 +123,7 @@ export class KeysAhead {
     key.hash = keyspace.hashOf(bytes, offset, length);
     if (key.hash === this.#lastHash && this.#fetchCount > 0) return key;
     this.#lastHash = key.hash;
+    this.#lastSlot = slot;
     this.#fetchCount++;
     key.db = this.db;
     key.version = this.#versions.versionOf(keyspace.shard);
@@ -139,7 +147,7 @@ export class KeysAhead {
    */
   fetch(): void {
     const { keys, length } = this;
-    if (this.#fetchCount < fetchedKeysMin) return;
+    if (this.#fetchCount < fetchedKeysMin || this.isCached(this.#lastSlot)) return;
     this.#versions.fence();
     for (let at = 0; at < length; at++) {
       const key = keys[at]!;
@@ -169,6 +177,12 @@ export class KeysAhead {
       if (needsValue && word !== 0) read ^= touchValue(memory, word);
     }
     this.read ^= read;
+  }
+
+  /** Whether the database has so few keys that none is worth fetching, to judge by the shard of a slot. */
+  isCached(slot: number): boolean {
+    const { length } = this.#keyspaces;
+    return this.#keyspaces[slot % length]!.keyCount(this.db) * length <= cachedKeys.countMax;
   }
 
   /** Returns the entry of a key for a reader that shares the shard's lock; 0 if the key has to be looked up. */

@@ -170,13 +170,14 @@ export class SlotRoots {
   /** Counts an entry whose head word was `before` and is `after` now. 0 stands for no entry. */
   countFlags(db: number, slot: number, entry: number, before: number, after: number): void {
     if (isBlessed(this.#arena, entry)) this.countBlessed(db, flag(after, -1) - flag(before, -1));
-    if (((before ^ after) & countedFlags) === 0) return;
+    const changed = before ^ after;
+    if ((changed & countedFlags) === 0) return;
     const { i32 } = this.#arena;
     const at = this.#database(db);
-    i32[at + expiringWord]! += flag(after, expiryFlag) - flag(before, expiryFlag);
-    i32[at + expiringFieldsWord]! += flag(after, fieldExpiryFlag) - flag(before, fieldExpiryFlag);
-    i32[at + ownExpiringWord]! += flag(after, ownExpiryFlag) - flag(before, ownExpiryFlag);
-    i32[this.of(db, slot) + volatileWord]! += flag(after, volatileFlags) - flag(before, volatileFlags);
+    if ((changed & expiryFlag) !== 0) i32[at + expiringWord]! += (after & expiryFlag) === 0 ? -1 : 1;
+    if ((changed & fieldExpiryFlag) !== 0) i32[at + expiringFieldsWord]! += (after & fieldExpiryFlag) === 0 ? -1 : 1;
+    if ((changed & ownExpiryFlag) !== 0) i32[at + ownExpiringWord]! += (after & ownExpiryFlag) === 0 ? -1 : 1;
+    i32[this.of(db, slot) + volatileWord]! += +((after & volatileFlags) !== 0) - +((before & volatileFlags) !== 0);
   }
 
   countBlessed(db: number, change: number): void {

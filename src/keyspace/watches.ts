@@ -7,7 +7,7 @@
  *   watch        next by key, next by client, hash, client, database and mark, key length, then the key
  */
 import { Purpose, type Arena } from '../memory/arena.ts';
-import { copyBytes } from '../base/copy-bytes.ts';
+import { storeArgument } from '../base/store-bytes.ts';
 import { compareBytes } from '../base/compare-bytes.ts';
 
 const tableWord = 5;
@@ -67,13 +67,13 @@ export class Watches {
     const { db, hash, bytes, offset, length } = key;
     this.#makeRoom();
     const watch = this.#arena.alloc(headWords * 4 + length, Purpose.index);
-    const { i32, u8 } = this.#arena;
+    const { i32 } = this.#arena;
     const at = watch * 2;
     i32[at + hashWord] = hash;
     i32[at + clientWord] = client;
     i32[at + databaseWord] = mayExpire ? db | expiringMark : db;
     i32[at + lengthWord] = length;
-    copyBytes(u8, (at + headWords) * 4, bytes, offset, length);
+    storeArgument(this.#arena, (at + headWords) * 4, bytes, offset, length);
     this.#link(watch);
     i32[this.#arena.rootIndex + countWord]! += 1;
   }

@@ -10,12 +10,9 @@ const { latin1Slice, latin1Write } = Buffer.prototype as unknown as {
   latin1Write(this: Uint8Array, text: string, offset: number, length: number): void;
 };
 
-const { charCodeAt } = String.prototype as { charCodeAt(this: string, index: number): number };
-
 /** Scripts have strings of so many inner kinds that V8 would look `text.charCodeAt` up for each character. */
-export function codeAt(text: string, index: number): number {
-  return charCodeAt.call(text, index);
-}
+export const codeAt = Function.prototype.call.bind(String.prototype.charCodeAt) as
+  (text: string, index: number) => number;
 
 /** The text that was made last by a call: scripts compare what a key holds with what they are given, and mostly both are the same. */
 let lastText = '';

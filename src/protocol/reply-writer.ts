@@ -11,7 +11,7 @@ import { viewOf } from '../base/byte-views.ts';
 import { copyBytes, copyUnshared } from '../base/copy-bytes.ts';
 import { shrinkRing } from '../base/system-memory.ts';
 import { DOUBLE_TEXT_BYTES_MAX, writeDouble } from '../base/format-double.ts';
-import { copyWords, WordCopier, WORDS_MOST_BYTES } from '../base/word-copier.ts';
+import { copyFew, copyWords, WordCopier, WORDS_MOST_BYTES } from '../base/word-copier.ts';
 import { growBuffer } from './buffer-sink.ts';
 import { writeLineEnd, writeNumber, writeNumberLine } from './digit-words.ts';
 
@@ -181,9 +181,10 @@ export class ReplyWriter {
   bulkIn(source: { readonly u8: Uint8Array; readonly view: DataView }, offset: number, length: number): void {
     const view = this.#view;
     const hasRoom = view !== undefined && this.end - this.pos >= length + HEADER_BYTES;
-    if (!hasRoom || length < 8 || length > WORDS_MOST_BYTES) return this.bulk(source.u8, offset, length);
+    if (!hasRoom || length > WORDS_MOST_BYTES) return this.bulk(source.u8, offset, length);
     const pos = writeNumberLine(view, this.pos, BULK, length | 0);
-    copyWords(view, pos, source.view, offset, length);
+    if (length < 8) copyFew(view, pos, source.view, offset, length);
+    else copyWords(view, pos, source.view, offset, length);
     this.pos = writeLineEnd(view, pos + length);
     return undefined;
   }

@@ -2,7 +2,6 @@
  * redis.call: puts a command together from Lua values, judges it as the door judges those of clients, has the shard
  * execute it, and reads its reply back. All in buffers of its own that serve every call.
  */
-import { assert } from '../base/assert.ts';
 import type { Clock } from '../base/clock.ts';
 import { Interest } from '../channel/audience.ts';
 import { NewsKind } from '../channel/news.ts';
@@ -74,8 +73,6 @@ export class CommandCaller {
   /** Its fingerprint, while the journal is recorded. */
   #fingerprint = 0;
   readonly #replies = new ScriptReplies();
-  /** The receiver of effects before the script's first write. What the script writes leaves through it as one. */
-  #outer: Call['effects'] | undefined;
   readonly #rights: CallerRights;
   readonly #keys: KeyJudge;
   /** Asks the main thread. Only workers have it. */
@@ -262,11 +259,7 @@ export class CommandCaller {
 
   /** What the script has written leaves as one. */
   end(run: ScriptRun): void {
-    if (run.hasWritten) {
-      assert(this.#call.effects === this.#whole && this.#outer !== undefined, 'what a script writes goes where it has begun');
-      this.#call.effects = this.#outer;
-      this.#whole.end();
-    }
+    if (run.hasWritten) this.#call.effects = this.#whole.end(this.#call.effects);
     this.journal.begin(false);
     this.#made.release();
     this.#replies.end();
@@ -308,9 +301,7 @@ export class CommandCaller {
   #beginWriting(run: ScriptRun): void {
     if (!this.#call.control.scripts.beginWriting(this.#call.participants[0]!)) throw new CallRefusal(errors.killed);
     run.hasWritten = true;
-    this.#outer = this.#call.effects;
-    this.#whole.begin(this.#outer);
-    this.#call.effects = this.#whole;
+    this.#call.effects = this.#whole.begin(this.#call.effects);
   }
 
   /** Makes the command write its reply into the buffer for it. */

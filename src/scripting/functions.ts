@@ -62,7 +62,7 @@ export class Functions implements FunctionRunner {
     if (keyCount > call.argc - firstKeyArgument) return call.fail(tooManyKeys);
     if (keyCount < 0) return call.fail(negativeKeys);
     // The door has sent the call here for the library that another client has replaced since.
-    if (runnable.library.keepsState && this.#parts.leavesStateToOther) return call.fail(errors.libraryReplaced);
+    if (runnable.library.keepsState && this.#parts.leavesStateToOther()) return call.fail(errors.libraryReplaced);
     return this.#executor.run(call, runnable, keyCount, isReadOnly);
   }
 

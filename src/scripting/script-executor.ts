@@ -43,7 +43,7 @@ export interface ScriptsParts {
   readonly askDoor: ((question: Question) => void) | undefined;
   readonly log: (level: LogLevel, text: string) => void;
   /** Whether another thread has the variables of libraries. */
-  readonly leavesStateToOther: boolean;
+  readonly leavesStateToOther: () => boolean;
 }
 
 export interface Runnable {

@@ -315,8 +315,8 @@ export class Hold {
     const isEscalated = shards.length > 1 && shards.length === this.#parts.length && this.#isForScript;
     command.isRepeat = isEscalated && this.#locks.escalate(this.#door) && shards[0] === this.#shard.index;
     this.#skipsChecks = command.isRepeat && (this.#skipsChecks || this.#parts.every(needsNoChecks));
-    const isWide = use === Use.write ? this.#hasAudience(shards[0]!) : command.needsRank;
-    if (isWide && shards.length === 1 && !this.#isAlone(use)) this.#needLater(use);
+    const mayWiden = shards.length === 1 && !this.#isAlone(use);
+    if (mayWiden && (use === Use.write ? this.#hasAudience(shards[0]!) : command.needsRank)) this.#needLater(use);
     // A write must not survive a crash without the client's earlier ones.
     for (let i = 0; i < command.unsaved.length && use === Use.write; i++) this.#need(command.unsaved[i]!);
     this.#logCount = this.shards.length;

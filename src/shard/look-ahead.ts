@@ -57,14 +57,15 @@ export function addKeysAhead(ahead: KeysAhead, command: Call | Request, slots?: 
   }
 }
 
-/** Adds an EXEC, and behind it the keys of the commands that it carries. The call is left pointing at it. */
+/** Adds an EXEC, and behind it the keys of the commands that it carries. */
 export function addCarriedKeys(call: Call, exec: Request): void {
   const { ahead } = call;
   const first = ahead.addNone();
   const { length } = ahead;
+  call.hasPartsAhead = true;
+  if (ahead.isCached(exec.slot)) return;
   call.pointAt(exec);
   call.sumOverParts(addPart);
-  call.hasPartsAhead = true;
   first.count += ahead.length - length;
 }
 

@@ -53,14 +53,15 @@ export class ShardFlags {
     const { arena, waits, watches } = this.#keyspaces[shard]!;
     const { enabled, log } = this.#effectWriters[shard]!;
     arena.refresh();
+    const hasWaits = waits.count > 0;
     const flags =
       (db << 16) |
       ShardFlag.isKnown |
       (this.#locks.longCount(shard, false) > 0 ? ShardFlag.hasLongCommands : 0) |
       (enabled ? ShardFlag.isLogged : 0) |
       (log.tapCount > 0 ? ShardFlag.isTapped : 0) |
-      (waits.spanningCount > 0 ? ShardFlag.hasSpanningWaits : 0) |
-      (log.streamNumber !== 0 || waits.count > 0 || watches.count > 0 ? ShardFlag.isObserved : 0);
+      (hasWaits && waits.spanningCount > 0 ? ShardFlag.hasSpanningWaits : 0) |
+      (log.streamNumber !== 0 || hasWaits || watches.count > 0 ? ShardFlag.isObserved : 0);
     return this.afterWrite(shard, db, flags);
   }
 

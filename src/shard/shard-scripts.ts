@@ -36,7 +36,7 @@ export type ThreadScripts = (call: Call) => ScriptRunner;
 export function scriptsOf({ clock, control, askDoor, onLog, takesState }: Parts): ThreadScripts {
   let scripts: ScriptRunner | undefined;
   const log = (level: LogLevel, text: string): void => onLog?.({ kind: 'script-line', level, text });
-  const parts = { clock, store: control.scripts, askDoor, log, get leavesStateToOther() { return takesState?.() === false; } };
+  const parts = { clock, store: control.scripts, askDoor, log, leavesStateToOther: () => takesState?.() === false };
   return (call) => (scripts ??= new (load().Scripts)(parts, call));
 }
 

@@ -38,8 +38,8 @@ export interface ShardTask extends ShardMemory {
 const statisticsPeriodMs = 1000;
 /** A shorter sleep would cost more CPU time than it saves. */
 const sleepMsMin = 0.2;
-/** The first worker has the allocator of the whole process return its free pages this often. V8's compiler and dead buffers leave tens of megabytes. */
-const trimSeconds = 5;
+/** The first worker has the allocator return its free pages this often. V8's compiler leaves tens of megabytes. */
+const trimSeconds = 2;
 /** MEMORY PURGE waits no longer for shards that are busy. */
 const purgeMsMax = 500;
 

@@ -292,7 +292,7 @@ export class Call extends CallArguments {
   /** Returns the keyspace that key argument `i` belongs to. Throws UndeclaredKeyError, as everything does that looks for a key. */
   keyspaceOf(i: number): Keyspace {
     if (i === 1 && this.#hasOneShard) return this.#ownKeyspace;
-    if (i >= this.#knownEnd) return this.keyspaceOfSlot(this.slotOf(i));
+    if (i >= this.#knownEnd) return this.keyspaceOfSlot(i === 1 ? this.slot : this.slotOf(i));
     // The shards of a command are those of these keys.
     const { keyspace } = this.#known(i);
     if (assertsAll) assert(this.#holds(keyspace.shard), 'a command holds the shards of the keys that it names');

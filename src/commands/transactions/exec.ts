@@ -35,15 +35,14 @@ function executePlan(call: Call): void {
   if (!goesOn) dropQueuedLines();
   showLines(call);
   if (!goesOn || mode === PlanMode.judge || isEmpty) return;
-  whole.begin(call.effects);
-  call.effects = whole;
+  call.effects = whole.begin(call.effects);
   allowed.flags = mode === PlanMode.whole ? allowedFlagsOf(call, call.planWord(planWord.flags)) : 0;
   try {
     call.executeParts();
   } finally {
     allowed.flags = 0;
   }
-  call.effects = whole.end();
+  call.effects = whole.end(call.effects);
 }
 
 /** Ends what a transaction has begun when its keys are not here. */

@@ -69,7 +69,7 @@ function watchKeys(call: Call): void {
     const keyspace = call.keyspaceOf(i);
     const offset = call.offset(i);
     const length = call.length(i);
-    watched.at(call.db, keyspace.hashOf(call.bytes, offset, length), call.bytes, offset, length);
+    watched.at(call.db, call.knownHash(i) ?? keyspace.hashOf(call.bytes, offset, length), call.bytes, offset, length);
     const mayExpire = entry !== 0 && (keyspace.arena.i32[entry * 2]! & (expiryFlag | fieldExpiryFlag)) !== 0;
     keyspace.watches.add(call.connection, watched, mayExpire);
   }

@@ -15,6 +15,7 @@ import { type SnapshotHandle, SnapshotReader } from '../../effects/snapshot-logs
 import { doorAsStreamReader, StreamLog } from '../../effects/stream-log.ts';
 import { IdleCompression } from '../../eviction/idle-compression.ts';
 import { applyLimits } from '../../eviction/limits.ts';
+import { cachedKeys } from '../../keyspace/keys-ahead.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { StreamMerger } from '../../replication/stream-merger.ts';
 import { databaseCount, logBytes, type ScratchNode } from './scratch-node.ts';
@@ -241,6 +242,21 @@ export class Compressed implements Mode {
     keyspace.arena.refresh();
     new IdleCompression(keyspace, control, clock).walkAll();
     control.locks.unlock(keyspace.shard);
+  }
+}
+
+/** Keys are fetched ahead, as those of a large database are. */
+export class ManyKeys implements Mode {
+  readonly #countMax = cachedKeys.countMax;
+
+  begin(): void {
+    cachedKeys.countMax = 0;
+  }
+
+  tend(): void {}
+
+  end(): void {
+    cachedKeys.countMax = this.#countMax;
   }
 }
 

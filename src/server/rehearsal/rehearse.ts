@@ -8,7 +8,9 @@
 import { renameForClients } from '../../commands/table/table.ts';
 import { followPlainBytes } from '../../shard/shared-limits.ts';
 import { type Exchange, Exchanges } from './exchanges.ts';
-import { AppendOnly, Compressed, FullMemory, type Mode, Replica, Rounds, Snapshot, TakenLock } from './modes.ts';
+import {
+  AppendOnly, Compressed, FullMemory, ManyKeys, type Mode, Replica, Rounds, Snapshot, TakenLock,
+} from './modes.ts';
 import type { ScratchClient } from './scratch-client.ts';
 import { type Model, ScratchNode } from './scratch-node.ts';
 
@@ -61,14 +63,14 @@ class Rehearsal {
     this.#exchanges = new Exchanges(values['cluster-enabled']);
     this.#mix = this.#exchanges.mix(mixLength);
     const [snapshot, replica, appendOnly] = [new Snapshot(node), new Replica(node), new AppendOnly(node)];
-    const fullMemory = new FullMemory(node);
+    const [fullMemory, manyKeys] = [new FullMemory(node), new ManyKeys()];
     this.#appendOnly = appendOnly;
     this.#lasting = values.group.length > 0 || values['sync-replication'] === 'yes' ? [new Rounds(node)] : [];
     this.#acts = [
       [],
-      [snapshot, new TakenLock(node)],
-      [appendOnly],
-      [replica, fullMemory],
+      [snapshot, new TakenLock(node), manyKeys],
+      [appendOnly, manyKeys],
+      [replica, fullMemory, manyKeys],
       [replica, appendOnly, snapshot, fullMemory],
       values['value-compression'] ? [new Compressed(node)] : [],
     ];

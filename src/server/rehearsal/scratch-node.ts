@@ -10,6 +10,7 @@ import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:wor
 import { effectBytesMin } from '../../base/capacities.ts';
 import { Clock, keepingTime } from '../../base/clock.ts';
 import { SLOT_COUNT } from '../../base/crc16.ts';
+import { type MemoryRange, shrinkRing } from '../../base/system-memory.ts';
 import { type Control, Setting } from '../../channel/control.ts';
 import { ShardStats } from '../../channel/shard-stats.ts';
 import { rows } from '../../commands/table/table.ts';
@@ -73,6 +74,8 @@ export class ScratchNode {
   readonly #wire: Wire | undefined;
   readonly #values: ConfigValues;
   readonly #ports: MessagePort[] = [];
+  readonly #mailRings: MemoryRange[] = [];
+  readonly #doorStats: SharedArrayBuffer[] = [];
   readonly #tapPorts: MessagePort[] = [];
   readonly #doors: readonly { thread: DoorThread; mailbox: Mailbox<ToDoor, ToMain>; ended: Promise<void> }[];
   readonly #workers: readonly { thread: ShardThread; port: MessagePort }[];
@@ -152,6 +155,12 @@ export class ScratchNode {
     this.tellDoors({ kind: 'stop' });
     await Promise.all(this.#doors.map(({ ended }) => ended));
     for (const port of this.#ports) port.close();
+    // The objects stay for their hidden classes, but nobody reads their shared memory any more.
+    const { memory: { control, stats, dictionaries, effectLogs, lanes }, keyspaces } = this.pool;
+    const buffers = [control, dictionaries, ...stats, ...effectLogs.map(({ ring }) => ring), ...this.#doorStats];
+    const rings = [...lanes.flat().flatMap(({ requests, replies }) => [requests, replies]), ...this.#mailRings];
+    const wholes = [...buffers.map((buffer) => new Uint8Array(buffer)), ...keyspaces.map(({ arena }) => arena.u8)];
+    for (const range of [...wholes, ...rings]) shrinkRing(range, 0);
   }
 
   #showView(): void {
@@ -185,6 +194,8 @@ export class ScratchNode {
       stats: ShardStats.create(rows.length, databaseCount).buffer,
       acceptQueue: { descriptor: -1, inTransit: new Int32Array(1) },
     };
+    this.#mailRings.push(mail.incoming, mail.outgoing);
+    this.#doorStats.push(task.stats);
     const thread = keepingTime(() => new DoorThread(task, this.#wire, (worker) => this.#workers[worker]!.port));
     const mailbox = new Mailbox<ToDoor, ToMain>(own, {
       soon: (callback) => callback(),

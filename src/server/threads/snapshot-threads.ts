@@ -9,7 +9,7 @@ import type { StartFailures } from './start-failures.ts';
 import { startThread } from './start-thread.ts';
 
 /** The steps of a rewrite or a full sync follow each other within this time. */
-const restMs = 3000;
+const restMs = 500;
 
 export class SnapshotThreads {
   readonly #failures: StartFailures;

@@ -10,7 +10,7 @@ export function startThread(kind: 'shard' | 'door' | 'search' | 'snapshot' | 'lo
   ensureDirectory();
   const thread = new Piscina({
     filename: threadEntry(kind), minThreads: 1, maxThreads: 1, atomics: 'disabled', name: 'default',
-    resourceLimits: threadLimits(kind === 'search' ? undefined : kind),
+    resourceLimits: threadLimits(kind),
     // Files of cold values are opened by one thread and closed by another.
     trackUnmanagedFds: kind === 'snapshot' || kind === 'log',
     // Its histograms take 720 KB.

@@ -35,7 +35,7 @@ test('ordinary work causes no collection, however long it lasts', () => {
 test('a few megabytes that stay are collected once, in the background', () => {
   const actions = actionsOf([2, 2, 2, ...Array<number>(60).fill(0)]);
   expect([actions.filter((action) => action !== ''), actions.indexOf('background')])
-    .toEqual([['background', 'trim'], 10]);
+    .toEqual([['background', 'trim'], 6]);
 });
 
 test('the heap is collected once when clients that have held much of it are gone', () => {

@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
+import { requestViews } from '../../../src/base/byte-views.ts';
 import { Random } from '../../../src/base/random.ts';
+import { storeArgument } from '../../../src/base/store-bytes.ts';
 import { WordCopier } from '../../../src/base/word-copier.ts';
 import { roundsOf } from '../../support/long-run.ts';
 import { seed } from './seed.ts';
@@ -28,6 +30,18 @@ test(`bytes are copied as they are, from wherever to wherever, and no others are
     models[to]!.set(sources[from]!.subarray(start, start + length), at);
   }
   for (const [i, target] of targets.entries()) expect(Buffer.compare(target, models[i]!)).toBe(0);
+});
+
+test('a short argument is stored whole, and nothing beside it, also after another array was read', () => {
+  const source = filled(new Uint8Array(400), new Random(seed));
+  requestViews.of(source);
+  requestViews.of(new Uint8Array(300));
+  for (let length = 0; length <= 300; length++) {
+    const [u8, model] = [new Uint8Array(320).fill(7), new Uint8Array(320).fill(7)];
+    storeArgument({ u8, view: new DataView(u8.buffer) }, 3, source, 5, length);
+    model.set(source.subarray(5, 5 + length), 3);
+    expect(u8).toEqual(model);
+  }
 });
 
 test('every bit pattern of a word comes through', () => {
