@@ -22,7 +22,7 @@ const fetchedKeysMin = 4;
  * The buckets and entries of so many keys take some megabytes, and stay in the processor's caches. Tests and rehearsals
  * have fewer, and lower this to fetch them all the same.
  */
-export const cachedKeys = { countMax: assertsAll ? 0 : 50_000 };
+export const cachedKeys = { countMax: assertsAll ? 8 : 50_000 };
 const lineWords = 16;
 const nothing = new Int32Array(lineWords);
 /** The processor fetches the rest of a longer value by itself. */
@@ -75,9 +75,10 @@ export class KeysAhead {
   readonly #versions: ShardVersions;
   #inHand = 0;
   #shift = 0;
-  /** The number of keys to fetch, and the hash and slot of the last. Consecutive commands often have the same key. */
+  /** The number of keys to fetch, and what is known of the last. Consecutive commands often have the same key. */
   #fetchCount = 0;
   #lastHash = 0;
+  #lastDb = 0;
   #lastSlot = 0;
 
   constructor(keyspaces: readonly Keyspace[], versions: ShardVersions) {
@@ -125,7 +126,7 @@ export class KeysAhead {
     this.#lastHash = key.hash;
     this.#lastSlot = slot;
     this.#fetchCount++;
-    key.db = this.db;
+    key.db = this.#lastDb = this.db;
     key.version = this.#versions.versionOf(keyspace.shard);
     return key;
   }
@@ -147,7 +148,7 @@ export class KeysAhead {
    */
   fetch(): void {
     const { keys, length } = this;
-    if (this.#fetchCount < fetchedKeysMin || this.isCached(this.#lastSlot)) return;
+    if (this.#fetchCount < fetchedKeysMin || this.isCached(this.#lastDb, this.#lastSlot)) return;
     this.#versions.fence();
     for (let at = 0; at < length; at++) {
       const key = keys[at]!;
@@ -179,10 +180,10 @@ export class KeysAhead {
     this.read ^= read;
   }
 
-  /** Whether the database has so few keys that none is worth fetching, to judge by the shard of a slot. */
-  isCached(slot: number): boolean {
+  /** Whether a database has so few keys that none is worth fetching, to judge by the shard of a slot. */
+  isCached(db: number, slot: number): boolean {
     const { length } = this.#keyspaces;
-    return this.#keyspaces[slot % length]!.keyCount(this.db) * length <= cachedKeys.countMax;
+    return this.#keyspaces[slot % length]!.keyCount(db) * length <= cachedKeys.countMax;
   }
 
   /** Returns the entry of a key for a reader that shares the shard's lock; 0 if the key has to be looked up. */

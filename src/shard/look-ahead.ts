@@ -63,7 +63,7 @@ export function addCarriedKeys(call: Call, exec: Request): void {
   const first = ahead.addNone();
   const { length } = ahead;
   call.hasPartsAhead = true;
-  if (ahead.isCached(exec.slot)) return;
+  if (ahead.isCached(ahead.db, exec.slot)) return;
   call.pointAt(exec);
   call.sumOverParts(addPart);
   first.count += ahead.length - length;

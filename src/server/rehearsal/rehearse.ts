@@ -9,7 +9,15 @@ import { renameForClients } from '../../commands/table/table.ts';
 import { followPlainBytes } from '../../shard/shared-limits.ts';
 import { type Exchange, Exchanges } from './exchanges.ts';
 import {
-  AppendOnly, Compressed, FullMemory, ManyKeys, type Mode, Replica, Rounds, Snapshot, TakenLock,
+  AppendOnly,
+  Compressed,
+  FullMemory,
+  ManyKeys,
+  type Mode,
+  Replica,
+  Rounds,
+  Snapshot,
+  TakenLock,
 } from './modes.ts';
 import type { ScratchClient } from './scratch-client.ts';
 import { type Model, ScratchNode } from './scratch-node.ts';
@@ -33,7 +41,9 @@ const turnsMax = 100_000;
 export async function rehearse(model: Model, passesMax: number, isOver: () => boolean): Promise<Outcome> {
   try {
     const rehearsal = new Rehearsal(model, isOver);
-    return await rehearsal.run(passes.slice(0, passesMax)).finally(() => rehearsal.close());
+    const outcome = await rehearsal.run(passes.slice(0, passesMax)).finally(() => rehearsal.close());
+    rehearsal.shrink();
+    return outcome;
   } finally {
     // A thread has these two from the shards to which it has attached last.
     renameForClients(model.commandNames);
@@ -99,6 +109,10 @@ class Rehearsal {
     await this.#switchTo([]);
     await this.#node.close();
     this.#appendOnly.close();
+  }
+
+  shrink(): void {
+    this.#node.shrink();
   }
 
   /** Clients connect, subscribe, track keys, wait for a job, and leave. */

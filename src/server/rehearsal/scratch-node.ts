@@ -41,6 +41,7 @@ export const databaseCount = 2;
 export const logBytes = (): number => 2 * effectBytesMin;
 const shardCountMax = 4;
 const arenaBytesMax = 32 * 2 ** 20;
+const headerBytesMax = 4096;
 const doorNumbers = [1, 2];
 /** The most steps that a worker takes in one turn. */
 const stepsMax = 64;
@@ -155,12 +156,19 @@ export class ScratchNode {
     this.tellDoors({ kind: 'stop' });
     await Promise.all(this.#doors.map(({ ended }) => ended));
     for (const port of this.#ports) port.close();
-    // The objects stay for their hidden classes, but nobody reads their shared memory any more.
-    const { memory: { control, stats, dictionaries, effectLogs, lanes }, keyspaces } = this.pool;
-    const buffers = [control, dictionaries, ...stats, ...effectLogs.map(({ ring }) => ring), ...this.#doorStats];
+  }
+
+  /**
+   * Gives back what the rings and counters of a closed node have used. A door may still have a turn, which finds the
+   * rings empty by their headers, and the control block as it was.
+   */
+  shrink(): void {
+    if (!this.#doors.every(({ thread }) => thread.isIdle)) return;
+    const { stats, effectLogs, lanes } = this.pool.memory;
+    const buffers = [...stats, ...this.#doorStats, ...effectLogs.map(({ ring }) => ring)];
     const rings = [...lanes.flat().flatMap(({ requests, replies }) => [requests, replies]), ...this.#mailRings];
-    const wholes = [...buffers.map((buffer) => new Uint8Array(buffer)), ...keyspaces.map(({ arena }) => arena.u8)];
-    for (const range of [...wholes, ...rings]) shrinkRing(range, 0);
+    for (const range of [...buffers.map((buffer) => new Uint8Array(buffer)), ...rings])
+      shrinkRing(range, headerBytesMax);
   }
 
   #showView(): void {

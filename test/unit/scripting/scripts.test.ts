@@ -36,7 +36,13 @@ function openThread(bench: CommandBench, isOnDoor: boolean) {
   call.host = { ...call.host, handover, executePart, refusalOfWrite: () => '' };
   const clock = { now: () => bench.nowMs, uptimeMs: () => 0 } as ScriptsParts['clock'];
   const scripts = new Scripts(
-    { clock, store: control.scripts, askDoor: undefined, log: (_, text) => log.push(text), leavesStateToOther: () => false },
+    {
+      clock,
+      store: control.scripts,
+      askDoor: undefined,
+      log: (_, text) => log.push(text),
+      leavesStateToOther: () => false,
+    },
     call,
   );
   const evaluate = (text: string, ...args: string[]): string => {
