@@ -20,6 +20,11 @@ export function isCausedByData(reply: string, name?: string): boolean {
   return otherData.test(reply) || (noNumber.test(reply) && (name === undefined || /incr|decr/i.test(name)));
 }
 
+/** Whether a link has ended because the primary's stream or data set uses a database that this server does not have. */
+export function lacksDatabase({ message }: Error): boolean {
+  return / database \d+, and there (?:is|are) only /.test(message);
+}
+
 const namedBytesMax = 64 * 1024;
 const namesMax = 5;
 

@@ -25,7 +25,7 @@ export class ClientLimits {
 
   /** Whether the client owes more than it may, which is logged then. Replicas have a limit of their own. */
   isOver(session: Session): boolean {
-    if (this.#exhaustsProcess(session)) return this.#logOver(session);
+    if (this.#exhaustsProcess(session)) return this.#logOver(session, 'maxmemory-process');
     const { config, clock } = this.#host;
     const { hardBytes, softBytes, softSeconds } = config.values['client-output-buffer-limit'][session.subscriptions === undefined ? 'normal' : 'pubsub'];
     if ((hardBytes === 0 && softBytes === 0) || session.who.isReplica || (session.modes.isShared && session.subscriptions === undefined)) return false;
@@ -88,11 +88,12 @@ export class ClientLimits {
     session.connection.input.clear();
   }
 
-  #logOver(session: Session): true {
+  #logOver(session: Session, limit = 'client-output-buffer-limit'): true {
     // A closed client stays among the sessions, with its output, until the kernel is done with its socket.
     if (session.connection.isClosed) return true;
     this.#host.stats.add(Counter.outputLimitClosures, 1);
-    this.#host.logger.warning('Client closed for overcoming of output buffer limits.', { client: session.id, address: session.connection.peerAddress });
+    const details = { client: session.id, address: session.connection.peerAddress, limit };
+    this.#host.logger.warning('Client closed for overcoming of output buffer limits.', details);
     return true;
   }
 }

@@ -17,7 +17,7 @@ import type { History } from '../../replication/history.ts';
 import { Payload } from '../../protocol/payload.ts';
 import { streamDatabaseOf } from '../../replication/stream-database.ts';
 import { TooLongError } from '../../replication/received-stream.ts';
-import { UnappliedError } from '../../replication/replay-errors.ts';
+import { lacksDatabase, UnappliedError } from '../../replication/replay-errors.ts';
 import type { Host } from '../host.ts';
 import { type Loss, lossTo } from '../../replication/loss.ts';
 import type { Feed } from './feed.ts';
@@ -194,9 +194,12 @@ export class Follower {
     const { host: { logger, clock }, primary, history, feed } = this.#parts;
     const { message } = error;
     this.#room.noteFailure(error);
-    this.#wasUnapplied = error instanceof UnappliedError;
+    this.#wasUnapplied = error instanceof UnappliedError || lacksDatabase(error);
     if (this.#wasUnapplied) this.#unappliedCount++;
-    if (error instanceof TooLongError) {
+    const hasFailedSelect = this.state === 'connected' && lacksDatabase(error);
+    if (hasFailedSelect) this.#noteError(error, false);
+    // A partial sync would bring the same commands again.
+    if (error instanceof TooLongError || hasFailedSelect) {
       history.isExact = false;
       feed.end();
     }
