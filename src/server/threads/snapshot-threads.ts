@@ -1,5 +1,5 @@
 /**
- * Gives each task of workers/snapshot.ts a thread. The oldest waits a moment for the next one, and the
+ * Gives each task of workers/snapshot.ts a thread. The oldest waits for the next one for some seconds, and the
  * others for `idleMs`. One pool of several threads would keep a task whose thread cannot start, and run it after
  * its caller has been told that it has failed.
  */
@@ -8,10 +8,8 @@ import { PersistenceError } from '../../persistence/persistence-error.ts';
 import type { StartFailures } from './start-failures.ts';
 import { startThread } from './start-thread.ts';
 
-/** The steps of a rewrite or a full sync mostly follow each other within this time. */
-const restMs = 500;
-/** A thread that was started ahead of a snapshot waits longer, since workers may have to start too. */
-const preparedMs = 3000;
+/** The steps of a rewrite or a full sync follow each other within this time. */
+const restMs = 3000;
 
 export class SnapshotThreads {
   readonly #failures: StartFailures;
@@ -47,8 +45,9 @@ export class SnapshotThreads {
       await this.#end(thread);
       throw error;
     } finally {
-      const oldestMs = words[1]?.name === 'prepare' ? preparedMs : restMs;
-      const idleMs = thread === this.#threads.keys().next().value ? oldestMs : this.#idleMs;
+      // Nothing follows the last step of a rewrite.
+      const rests = thread === this.#threads.keys().next().value && words[1]?.name !== 'endCompaction';
+      const idleMs = rests ? restMs : this.#idleMs;
       if (this.#threads.has(thread)) this.#threads.set(thread, setTimeout(() => void this.#end(thread), idleMs).unref());
     }
   }
