@@ -9,7 +9,7 @@ const LOOP_MOST_BYTES = 24;
 const ZEROED_BY_LOOP_MOST_BYTES = 96;
 const zeros = new Uint8Array(4096);
 /** The length from which on `fill` is faster than anything else, even with the view that it needs. */
-export const FILL_LEAST_BYTES = 2048;
+const FILL_LEAST_BYTES = 2048;
 
 /** Both functions also work on plain Uint8Arrays and shared memory, and the copy needs no view. */
 const { copy: nativeCopy, fill: nativeFill } = Buffer.prototype as unknown as {
@@ -27,10 +27,14 @@ export function copyBytes(target: Uint8Array, targetOffset: number, source: Uint
   } else if (length < FILL_LEAST_BYTES && !isBeyondCopy(targetOffset, offset)) {
     nativeCopy.call(source, target, targetOffset, offset, offset + length);
   } else {
-    const piece = source.subarray(offset, offset + length);
-    assert(piece.length === length, 'the bytes to copy are there');
-    nativeFill.call(target, piece, targetOffset, targetOffset + length);
+    copyByFill(target, targetOffset, source, offset, length);
   }
+}
+
+export function copyByFill(target: Uint8Array, to: number, source: Uint8Array, from: number, length: number): void {
+  const piece = source.subarray(from, from + length);
+  assert(piece.length === length, 'the bytes to copy are there');
+  nativeFill.call(target, piece, to, to + length);
 }
 
 /** Copies between ranges that are aligned alike to eight bytes. It allocates nothing, whatever the length. */

@@ -5,7 +5,7 @@
  * many copies between the same memories (byte-views.ts).
  */
 import { ViewCache } from './byte-views.ts';
-import { copyBytes, FILL_LEAST_BYTES } from './copy-bytes.ts';
+import { copyByFill, copyBytes } from './copy-bytes.ts';
 
 /** The length up to which a copy by words is faster than any native one. */
 export const WORDS_MOST_BYTES = 256;
@@ -13,6 +13,8 @@ const LEAST_BYTES = 8;
 const BLOCK_BYTES = 32;
 /** If both sides are aligned alike to eight bytes, the native call is faster beyond this length. */
 const ALIKE_MOST_BYTES = 400;
+/** Otherwise a fill is faster beyond this one. */
+const UNLIKE_MOST_BYTES = 1200;
 
 export class WordCopier {
   readonly #sources = new ViewCache();
@@ -26,8 +28,10 @@ export class WordCopier {
   copy(target: Uint8Array, to: number, source: Uint8Array, from: number, length: number): void {
     if (length < LEAST_BYTES) {
       for (let i = 0; i < length; i++) target[to + i] = source[from + i]!;
-    } else if (length > ALIKE_MOST_BYTES && isForNative(to + target.byteOffset, from + source.byteOffset, length)) {
+    } else if (length > ALIKE_MOST_BYTES && (((to + target.byteOffset) ^ (from + source.byteOffset)) & 7) === 0) {
       copyBytes(target, to, source, from, length);
+    } else if (length > UNLIKE_MOST_BYTES) {
+      copyByFill(target, to, source, from, length);
     } else {
       const sourceView = this.#sources.ofRepeated(source);
       const targetView = this.#targets.ofRepeated(target);
@@ -64,8 +68,4 @@ export function copyFew(target: DataView, to: number, source: DataView, from: nu
     target.setInt32(to, source.getInt32(from, true), true);
     target.setInt32(to + length - 4, source.getInt32(from + length - 4, true), true);
   }
-}
-
-function isForNative(to: number, from: number, length: number): boolean {
-  return length >= FILL_LEAST_BYTES || ((to ^ from) & 7) === 0;
 }
