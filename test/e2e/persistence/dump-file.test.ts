@@ -127,7 +127,8 @@ describe('dump.rdb', () => {
     ['is cut off', logging, readFileSync(join(recorded, 'dump.rdb')).subarray(0, 20_000), /at byte \d+ it ends too early\. The file is damaged: .* redis-check-rdb/],
     ['is damaged', memoryOnly, Buffer.from(readFileSync(join(recorded, 'dump.rdb'))).fill('?', 9000, 9001), /its checksum is wrong/],
     ['holds a value of a module', memoryOnly, fileOf('\x07\x03doc\x81\x41\xe2\x52\x38\xdf\x91\x2c\x03\0'), /the key .+doc.+ of database 0 has the type QeJSON-RL of a module/],
-    ['needs many more databases behind other keys', memoryOnly, fileOf(`${keysOfOneSlot}\xfe\x28\0\x03{a}\x01b`), /set databases to 41/],
+    ['needs more databases behind other keys', memoryOnly, fileOf(`${keysOfOneSlot}\xfe\x28\0\x03{a}\x01b`),
+      /set databases to 41/],
     ...longOnly<Refusal>(
       ['is another file', logging, Buffer.from('something else that nobody knows'), /does not begin with REDIS or VALKEY/],
       ['is empty', memoryOnly, Buffer.alloc(0), /at byte 0 it ends too early/],
