@@ -73,7 +73,10 @@ export class ShardJobs {
     this.#expiry = new ExpiryCycle(shard.call, keyspace, control, stats, clock);
     this.#compaction = new Compaction(keyspace, { keyspaces, control, stats, clock, rest: parts.compactionRest });
     this.#pageReturn = new PageReturn(keyspace.arena);
-    const compression = new IdleCompression(keyspace, control, clock, () => this.#returnPagesSoon());
+    const compression = new IdleCompression(keyspace, control, clock, () => {
+      this.#pageReturn.planAll();
+      this.#mustReturnMemory = true;
+    });
     const hasValuesOnDisk = (): boolean => (keyspace.cold?.valueCount ?? 0) > 0;
     const drop = new SlotDrop(shard.call, keyspace);
     const mayBlock = (): boolean => !shard.hasRoomForEffects(expiryEffectBytes) || (taps.areOpen && hasValuesOnDisk());
@@ -103,7 +106,7 @@ export class ShardJobs {
         stepMs: () => control.settings[Setting.defragStepUs]! / 1000,
         isAwaited: () => this.#compaction.isUrgent,
       },
-      { restMs: () => nowIf(compression.isDue), run: (step) => compression.step(step) },
+      { restMs: () => nowIf(!taps.areOpen && compression.isDue), run: (step) => compression.step(step) },
       {
         restMs: () => nowIf(this.#mustTidyFiles || this.#mustProbeDisk),
         run: () => this.#tidyFiles(),
@@ -204,11 +207,6 @@ export class ShardJobs {
     if (this.#mustProbeDisk) this.#keyspace.cold!.probe();
     this.#mustProbeDisk = false;
     return (this.#mustTidyFiles = new ColdUpkeep(this.#keyspace).tidy());
-  }
-
-  #returnPagesSoon(): void {
-    this.#pageReturn.planAll();
-    this.#mustReturnMemory = true;
   }
 
   #mustReturnPagesNow(): boolean {
