@@ -1,6 +1,7 @@
 /** Twice the data in the same memory, and values in use that stay on the direct path beside cold ones. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import { beforeAll, beforeEach, expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { runProgram } from '../../support/cluster-command.ts';
@@ -81,6 +82,17 @@ test('idle values are compressed, and a snapshot cannot tell', async () => {
   await client.call('CONFIG', 'SET', 'value-compression', 'no', 'http-port', port);
   expect((await ask(port, '/metrics')).body).toContain(`\ntessera_compression_saved_bytes ${await figure('compression_saved_bytes')}\n`);
   expect([await client.call('GET', '{a}string'), await figure('compressed_keys')]).toEqual([values[0], 3]);
+}, testMs);
+
+test('idle values are compressed after a snapshot, not during it', async () => {
+  await fill(values.length);
+  await client.call('DEBUG', 'PAUSE-WALKS', 1024);
+  await client.call('BGSAVE');
+  await pass(client, 300_000);
+  await setTimeout(300);
+  expect(await figure('compressed_keys')).toBe(0);
+  await client.call('DEBUG', 'PAUSE-WALKS', 0);
+  await until('all are compressed', async () => await figure('compressed_keys') === values.length, patienceMs);
 }, testMs);
 
 const usages = (asked: RespClient) => asked.pipeline(['same', 'other'].map((key) => ['MEMORY', 'USAGE', key]));
