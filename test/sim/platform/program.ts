@@ -19,6 +19,12 @@ const scratchClasses = [
 ];
 const scratchDeclaration = new RegExp(`^const (\\w+ = new (?:${scratchClasses.join('|')})\\(\\);)`, 'gm');
 
+/** How the arrays are emptied in which a thread remembers something from one command to the next. */
+const forgetting: Readonly<Record<string, string>> = {
+  'src/keyspace/common-prefix.ts': 'sampleLengths.fill(0)',
+  'src/structures/packed-node.ts': 'copies.length = 0',
+};
+
 /** What a chunk is given in place of the realm's own globals. */
 export const globalNames = [
   'process', 'performance', 'setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'setImmediate', 'clearImmediate', 'queueMicrotask',
@@ -73,6 +79,7 @@ function prepare(path: string, source: string, bug: string | undefined): string 
     `simulator.variable(${name}, (value) => { ${name} = value; });`);
   const collections = Array.from(code.matchAll(/^const (\w+) = new (?:Map|Set)(?:<.*>)?\(\);/gm), ([, name]) => `simulator.collection(${name});`);
   code = code.replaceAll(scratchDeclaration, 'let $1 simulator.variable(undefined, () => { $1 });');
+  if (path in forgetting) added.push(`simulator.variable(undefined, () => { ${forgetting[path]}; });`);
   if (path === 'src/channel/shared-lock.ts') added.push('lock = simulator.countLocks(lock, 1); unlock = simulator.countLocks(unlock, -1);');
   return [code, ...variables, ...added, ...collections].join('\n');
 }
