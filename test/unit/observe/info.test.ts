@@ -143,7 +143,7 @@ describe('figures', () => {
       mem_fragmentation_bytes: '161888', mem_fragmentation_ratio: '1.00',
     });
     // These free bytes are more than there is in use beside them.
-    node.shards[1]!.freeBytes = process.memoryUsage.rss() / 2;
+    node.shards[1]!.freeBytes = Number(fields('memory')['used_memory_rss']) / 2;
     expect(Number(fields('memory')['mem_fragmentation_ratio'])).toBeCloseTo(2, 1);
   });
 
