@@ -142,13 +142,17 @@ export class KeysAhead {
     return key;
   }
 
+  /** The work is a method of its own, since V8 inlines no calls that most runs of a function leave out. */
+  fetch(): void {
+    if (this.#fetchCount >= fetchedKeysMin && !this.isCached(this.#lastDb, this.#lastSlot)) this.#fetchAll();
+  }
+
   /**
    * Fetches the buckets, the entries and then the values. A processor starts only the reads that come within the
    * next few hundred instructions. So each step finds its words in one loop, and reads them in a shorter one.
    */
-  fetch(): void {
+  #fetchAll(): void {
     const { keys, length } = this;
-    if (this.#fetchCount < fetchedKeysMin || this.isCached(this.#lastDb, this.#lastSlot)) return;
     this.#versions.fence();
     for (let at = 0; at < length; at++) {
       const key = keys[at]!;
