@@ -95,7 +95,7 @@ export class IdleCompression {
   #grownBytes = 0;
   #creditBytes = 0;
   #owedBytes = 0;
-  #nowMs = 0;
+  readonly #now = { countedFromMs: 0 };
   /** What the running turn has saved. */
   #turnSavedBytes = 0;
 
@@ -212,7 +212,7 @@ export class IdleCompression {
   #move(step: Step, mode: CompressionMode, endsMax = 2): boolean {
     const state = this.#state;
     const found = this.#found;
-    this.#nowMs = this.#clock.now();
+    this.#now.countedFromMs = this.#clock.now();
     for (let ends = 0; ends < endsMax;) {
       if (!this.#findKeys()) {
         ends++;
@@ -244,7 +244,7 @@ export class IdleCompression {
     const prefix = hasNodes || compresses ? -1 : this.#worthyPrefix(entry, mode);
     if (!hasNodes && !compresses && prefix < 0) return true;
     state[State.quietKeys] = -this.#found.length;
-    const isEarly = mode.isForced !== true && isInUse(this.#control, db, accessClock(arena, entry), this.#nowMs);
+    const isEarly = mode.isForced !== true && isInUse(this.#control, db, accessClock(arena, entry), this.#now);
     if (isEarly && this.#grownBytes === 0) {
       state[State.turnKeys]! -= keysPerEarlyValue;
       return true;
@@ -270,7 +270,7 @@ export class IdleCompression {
     if ((arena.i32[entry * 2 + 2]! & inUseFlag) === 0) return false;
     const isWriter = this.#grownBytes > 0;
     const clock = accessClock(arena, entry);
-    if (isInUse(this.#control, db, clock, this.#nowMs, isWriter ? 1 : repeatFactor)) return true;
+    if (isInUse(this.#control, db, clock, this.#now, isWriter ? 1 : repeatFactor)) return true;
     const mayHaveBeenRead = !clocksReads(this.#control, db);
     if (!isWriter || !mayHaveBeenRead) arena.i32[entry * 2 + 2]! &= ~inUseFlag;
     return mayHaveBeenRead;

@@ -27,7 +27,12 @@ export function clockOfSecond(nowMs: number): number {
  * has just been used.
  */
 export function idleSeconds(clock: number, nowMs: number): number {
-  const idle = (clockOfSecond(nowMs) - clock) & clockMask;
+  return secondsBetween(clock, clockOfSecond(nowMs));
+}
+
+/** The same for two clocks, which are small integers: V8 allocates for a time that it passes to a function. */
+export function secondsBetween(clock: number, nowClock: number): number {
+  const idle = (nowClock - clock) & clockMask;
   return idle > clockMask - aheadSecondsMax ? 0 : idle;
 }
 

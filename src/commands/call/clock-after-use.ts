@@ -1,10 +1,12 @@
 /** The access clock of a key that a command uses, which is what the policy of its database and compression go by. */
 import { type Control, Setting } from '../../channel/control.ts';
-import { clockAfterCountedUse, clockOfSecond, idleMinutes, idleSeconds } from '../../keyspace/access-clock.ts';
+import { clockAfterCountedUse, clockOfSecond, idleMinutes, secondsBetween } from '../../keyspace/access-clock.ts';
 import { accessClock, inUseFlag, isCold, setAccessClock } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { Trend, trendOf } from '../../structures/trend.ts';
 import type { Call } from './call.ts';
+
+type Now = Pick<Call, 'countedFromMs'>;
 
 /** A use repeats the one before within so many times the idle time, and a value that is used so stays plain as long. */
 export const repeatFactor = 12;
@@ -32,7 +34,7 @@ export function isRepeatedRead(call: Call, db: number, keyspace: Keyspace, entry
 
 /** While writers have to compress, a use has to follow sooner: a job that rewrites all keys must not mark them. */
 function isRepeatedUse(call: Call, db: number, { arena }: Keyspace, clock: number): boolean {
-  return isInUse(call.control, db, clock, call.countedFromMs, trendOf(arena) === Trend.pressed ? 1 : repeatFactor);
+  return isInUse(call.control, db, clock, call, trendOf(arena) === Trend.pressed ? 1 : repeatFactor);
 }
 
 /** Under an LRM policy a read leaves only a mark or a count, which the hand takes away (idle-compression.ts). */
@@ -54,7 +56,9 @@ export function clockAfterUse({ control, random, countedFromMs }: Call, db: numb
  * Whether a key may have been used within `factor` times value-compression-idle. Under an LFU policy its clock has only
  * the minute.
  */
-export function isInUse(control: Control, db: number, clock: number, nowMs: number, factor = 1): boolean {
-  const seconds = control.countsUses(db) ? Math.max(0, idleMinutes(clock, nowMs) - 1) * 60 : idleSeconds(clock, nowMs);
+export function isInUse(control: Control, db: number, clock: number, now: Now, factor = 1): boolean {
+  const seconds = control.countsUses(db)
+    ? Math.max(0, idleMinutes(clock, now.countedFromMs) - 1) * 60
+    : secondsBetween(clock, clockOfSecond(now.countedFromMs));
   return seconds < control.settings[Setting.compressionIdleSeconds]! * factor;
 }
