@@ -65,7 +65,7 @@ export async function measureSize(
     return [`${step}: ${titles[field]}`, ...values.map((own) => spread(own)), ...ratios];
   };
 
-  report.section(`${grouped(unitCount * keysPerUnit)} keys in ${round(runs[0]![0]!.usedGb)} GB, rounds: ${rounds}`);
+  report.section(`${grouped(unitCount * keysPerUnit)} keys in ${round(runs[0]![0]!.usedGb)} GB when plain, rounds: ${rounds}`);
   report.table(
     ['', ...contestants.map(({ name }) => name), ...contestants.slice(1).map(() => 'ratio')],
     Object.entries(shown).flatMap(([step, fields]) => fields.map((field) => row(step as Step, field))),
@@ -83,6 +83,7 @@ export async function measureSize(
 
 class Run {
   readonly steps = new Map<Step, Figures>();
+  /** Without compression. */
   usedGb = 0;
   readonly #contestant: Contestant;
   readonly #unitCount: number;
@@ -132,7 +133,8 @@ class Run {
     const text = Array.from({ length: 2000 }, () => words[random.below(words.length)]).join(' ');
     for (let at = 0; at < this.#unitCount; at += unitsPerCall)
       await ask(server, 'EVAL', fillScript, '0', `${at}`, text);
-    this.usedGb = (await usedBytes(server)) / 2 ** 30;
+    const memory = await withClient(server, (client) => info(client, 'everything'));
+    this.usedGb = (Number(memory.get('used_memory')) + Number(memory.get('compression_saved_bytes') ?? 0)) / 2 ** 30;
   }
 
   async #step(step: Step, act: () => Promise<unknown>): Promise<void> {

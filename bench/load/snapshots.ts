@@ -34,10 +34,11 @@ export async function measureSnapshots(contestants: readonly Contestant[], keyCo
   const [saved, dirs] = await withServers(contestants, {}, async (servers) => {
     await Promise.all(servers.map(({ address }) => loadKeys(address.port, keyCount, valueBytes)));
     for (const server of servers) await whileWriting(server, keyCount, (writers) => writers.forSeconds(warmUpSeconds / hurry));
-    // Every round is compared with the memory before the first, since a process may keep what a snapshot has taken.
+    // A round is compared with the least memory so far: a process may keep what a snapshot has taken, or still shrink.
     const idleBytes = servers.map((server) => server.residentBytes());
     const figures = await byTurns(servers, rounds, (server, i) => whileWriting(server, keyCount, async (writers) => {
       await writers.forSeconds(quietSeconds / hurry);
+      idleBytes[i] = Math.min(idleBytes[i]!, server.residentBytes());
       return await withClient(server, (client) => save(server, client, writers, idleBytes[i]!));
     }));
     return [figures, servers.map(({ dir }) => dir)] as const;

@@ -2,10 +2,12 @@
 import { once } from 'node:events';
 import { connect as connectSocket } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
+import { Random } from '../../../src/base/random.ts';
 import type { Command } from '../../../src/benchmark/loads.ts';
 import type { RespClient } from '../../../test/support/resp-client.ts';
 import type { Server } from '../../../test/support/server.ts';
 import { connect } from '../../../test/support/start-server.ts';
+import { randomValue } from '../../../test/support/web-values.ts';
 import { withClient } from '../../support/contestants.ts';
 import { info } from '../../support/info.ts';
 import { send } from '../applications/measure.ts';
@@ -203,15 +205,22 @@ async function addExpiringKeys({ servers, hurry }: Stage): Promise<void> {
   await delay(Math.max(0, atMs - Date.now() - 200));
 }
 
-/** Adds new keys until the load's own are evicted. */
+const pageBytes = 2000;
+
+/** Adds new keys until the load's own are evicted. Their values are random, so that they do not shrink. */
 async function limitMemory({ servers, hurry }: Stage): Promise<void> {
   await withClient(servers[0]!, async (client) => {
     const memory = await info(client, 'memory');
     const usedBytes = Number(memory.get('used_memory')) - Number(memory.get('mem_not_counted_for_evict'));
     await sayTo(client, [`CONFIG SET maxmemory-policy volatile-lru maxmemory ${usedBytes}`], 0);
-    const sets = Array.from({ length: 2000 / hurry }, (_, i) => `SET page:${i} ${'v'.repeat(2000)} EX 3600`);
-    await sayTo(client, sets, 1);
-    if ((await info(client, 'stats')).get('evicted_keys') === '0') throw new Error('no key was evicted');
+    const random = new Random(1);
+    for (let addedBytes = 0; (await info(client, 'stats')).get('evicted_keys') === '0';) {
+      if (addedBytes > usedBytes) throw new Error('no key was evicted');
+      for (let left = 2000 / hurry; left > 0; left--, addedBytes += pageBytes) {
+        await client.call('SET', `page:${addedBytes}`, randomValue(random, pageBytes), 'EX', 3600);
+        await delay(1);
+      }
+    }
   });
 }
 

@@ -178,6 +178,34 @@ test('an index counts as used memory, follows eviction, and gives all memory bac
   await until('the memory is free', async () => await infoOf('used_memory_dataset') <= empty);
 });
 
+test.each(['HASH', 'JSON'])('building and searching an index leaves each %s compressed', async (type) => {
+  const count = 200;
+  await call('CONFIG SET value-compression yes');
+  const textOf = (i: number): string => `word${i} ${'is one of many '.repeat(i === 7 ? 3000 : 10 + i)}`;
+  await client.pipeline(Array.from({ length: count }, (_, i) => (type === 'HASH'
+    ? ['HSET', `d:${i}`, 't', textOf(i), 'n', i % 3]
+    : ['JSON.SET', `d:${i}`, '$', JSON.stringify({ t: textOf(i), n: i % 3 })])));
+  await call('EXPIRE d:0 7200');
+  const create = `FT.CREATE i ON ${type} SCHEMA ${type === 'HASH' ? 't TEXT n NUMERIC' : '$.t AS t TEXT $.n AS n NUMERIC'}`;
+  const answers = async () => [
+    await keys('i', 'many'),
+    await call('FT.SEARCH i * SORTBY t LIMIT 0', count),
+    await call('FT.AGGREGATE i * LOAD 1 @n GROUPBY 1 @n REDUCE COUNT 0 SORTBY 1 @n'),
+  ];
+  await call(create);
+  const plain = await answers();
+  expect(plain[0]).toHaveLength(count);
+  await call('FT.DROPINDEX i');
+  await pass(client, 120_000);
+  await until('all are compressed', async () => String(await call('INFO memory')).includes(`compressed_keys:${count}\r`));
+  const decompressions = await infoOf('decompressions');
+  await call(create);
+  expect(await answers()).toEqual(plain);
+  expect([await infoOf('compressed_keys'), await infoOf('decompressions')]).toEqual([count, decompressions]);
+  await pass(client, 7_200_000);
+  expect(await keys('i', 'word0')).toEqual([]);
+});
+
 test('definitions are written to RDB files as Redis writes them', async () => {
   await loadRecordedFile(server, 'redis-8.0-search');
   expect(await call('FT.SYNDUMP odd')).not.toEqual([]);
