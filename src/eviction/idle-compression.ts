@@ -238,7 +238,7 @@ export class IdleCompression {
     const state = this.#state;
     const db = state[State.db]! | 0;
     if (this.#grownBytes > 0) this.#creditBytes -= Math.min(probedKeyBytesMax, keyspace.entryBytes(entry));
-    else if (isCompressed(arena, entry) && !clocksReads(this.#control, db)) keyspace.compressed.forgetReads(entry);
+    else if (isCompressed(arena, entry) && this.#hasUnclockedReads(db, entry)) keyspace.compressed.forgetReads(entry);
     const hasNodes = mayCompressNodes(keyspace, entry);
     const compresses = !hasNodes && mayCompress(keyspace, entry, mode.isForced === true ? 0 : compressedBytesMin);
     const prefix = hasNodes || compresses ? -1 : this.#worthyPrefix(entry, mode);
@@ -271,9 +271,17 @@ export class IdleCompression {
     const isWriter = this.#grownBytes > 0;
     const clock = accessClock(arena, entry);
     if (isInUse(this.#control, db, clock, this.#now, isWriter ? 1 : repeatFactor)) return true;
-    const mayHaveBeenRead = !clocksReads(this.#control, db);
+    const mayHaveBeenRead = isWriter ? !clocksReads(this.#control, db) : this.#hasUnclockedReads(db, entry);
     if (!isWriter || !mayHaveBeenRead) arena.i32[entry * 2 + 2]! &= ~inUseFlag;
     return mayHaveBeenRead;
+  }
+
+  /** Whether a key's mark or count may be of reads that leave no time behind: those under LRM, and those of queries. */
+  #hasUnclockedReads(db: number, entry: number): boolean {
+    const control = this.#control;
+    if (!clocksReads(control, db)) return true;
+    if (db !== 0 || control.definitions.isEmpty) return false;
+    return !isInUse(control, db, accessClock(this.#keyspace.arena, entry), this.#now, repeatFactor);
   }
 
   /** Returns the prefix for which an entry is worth rewriting, or -1. */

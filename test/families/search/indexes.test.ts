@@ -1,12 +1,13 @@
 /** What indexes promise beside their answers: options, rights, memory, files, and vector graphs. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { longOnly } from '../../support/long-run.ts';
 import type { RespClient, Word } from '../../support/resp-client.ts';
 import { asMap } from '../../support/resp-reply.ts';
 import type { Server } from '../../support/server.ts';
-import { pass } from '../../support/server-time.ts';
+import { freeze, pass, unfreeze } from '../../support/server-time.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
 import { seed } from '../../unit/base/seed.ts';
@@ -178,32 +179,29 @@ test('an index counts as used memory, follows eviction, and gives all memory bac
   await until('the memory is free', async () => await infoOf('used_memory_dataset') <= empty);
 });
 
-test.each(['HASH', 'JSON'])('building and searching an index leaves each %s compressed', async (type) => {
+test.each(['HASH', 'JSON'])('a %s stays compressed when indexed, and is plain while it is searched', async (type) => {
   const count = 200;
+  const textOf = (i: number): string => `word${i} ${'is one of many '.repeat(10 + i)}`;
+  const compressedCount = async () => Number(/^compressed_keys:(\d+)/m.exec(String(await call('INFO')))?.[1] ?? 0);
+  const passes = async (ms: number) => await pass(client, ms).then(compressedCount);
+  await freeze(client);
+  onTestFinished(() => unfreeze(client));
   await call('CONFIG SET value-compression yes');
-  const textOf = (i: number): string => `word${i} ${'is one of many '.repeat(i === 7 ? 3000 : 10 + i)}`;
   await client.pipeline(Array.from({ length: count }, (_, i) => (type === 'HASH'
-    ? ['HSET', `d:${i}`, 't', textOf(i), 'n', i % 3]
-    : ['JSON.SET', `d:${i}`, '$', JSON.stringify({ t: textOf(i), n: i % 3 })])));
-  await call('EXPIRE d:0 7200');
-  const create = `FT.CREATE i ON ${type} SCHEMA ${type === 'HASH' ? 't TEXT n NUMERIC' : '$.t AS t TEXT $.n AS n NUMERIC'}`;
-  const answers = async () => [
-    await keys('i', 'many'),
-    await call('FT.SEARCH i * SORTBY t LIMIT 0', count),
-    await call('FT.AGGREGATE i * LOAD 1 @n GROUPBY 1 @n REDUCE COUNT 0 SORTBY 1 @n'),
-  ];
-  await call(create);
-  const plain = await answers();
-  expect(plain[0]).toHaveLength(count);
-  await call('FT.DROPINDEX i');
-  await pass(client, 120_000);
-  await until('all are compressed', async () => String(await call('INFO memory')).includes(`compressed_keys:${count}\r`));
-  const decompressions = await infoOf('decompressions');
-  await call(create);
-  expect(await answers()).toEqual(plain);
-  expect([await infoOf('compressed_keys'), await infoOf('decompressions')]).toEqual([count, decompressions]);
-  await pass(client, 7_200_000);
-  expect(await keys('i', 'word0')).toEqual([]);
+    ? ['HSET', `d:${i}`, 't', textOf(i)]
+    : ['JSON.SET', `d:${i}`, '$', JSON.stringify({ t: textOf(i) })])));
+  await until('all are compressed', async () => await passes(120_000) === count);
+  await call(`FT.CREATE i ON ${type} SCHEMA ${type === 'HASH' ? 't' : '$.t AS t'} TEXT`);
+  const search = () => call('FT.SEARCH i * LIMIT 0', count);
+  const [first, idleSeconds] = [await search(), await call('OBJECT IDLETIME d:0')];
+  expect([first, await compressedCount()]).toEqual([expect.arrayContaining([count, 'd:0']), count]);
+  await until('all are plain', async () => await search().then(compressedCount) === 0);
+  expect([await search(), await call('OBJECT IDLETIME d:0')]).toEqual([first, idleSeconds]);
+  const compressions = await infoOf('compressions');
+  // The hand takes a turn after 2.5 seconds, which goes round so few keys once.
+  for (let turn = 0; turn < 5; turn++) await pass(client, 2600).then(() => delay(120)).then(search);
+  expect(await infoOf('compressions') - compressions).toBeLessThan(count / 2);
+  await until('all are compressed again', async () => await passes(2600) === count);
 });
 
 test('definitions are written to RDB files as Redis writes them', async () => {

@@ -124,7 +124,7 @@ export class Results {
   *#read(found: Found, keyspace: Keyspace, source: Source, nowMs: number): Steps<Hit | undefined> {
     const { keyType, languageField, language: usual } = this.#definition;
     const key = { slot: found.slot, bytes: Buffer.from(found.hit.key, 'latin1'), offset: 0, length: found.hit.key.length };
-    if (!source.open(keyType, key.slot, keyspace.find(0, key.slot, key.bytes, 0, key.length), nowMs)) return undefined;
+    if (!source.use(keyType, key.slot, keyspace.find(0, key.slot, key.bytes, 0, key.length), nowMs)) return undefined;
     const loaded = this.#load(source);
     const language = this.#highlighter && languageOf(languageField && source.text(new Place(languageField)), usual);
     const current = this.#recheck!.isCurrent(key, found) ? found : yield* this.#recheck!.match(key, found, source);

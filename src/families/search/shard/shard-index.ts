@@ -175,7 +175,9 @@ export class ShardIndex {
   openKey(document: number, nowMs: number): boolean {
     const { documents } = this;
     const slot = documents.word(document, DocumentWord.slot);
-    return this.#source.open(this.definition.keyType, slot, this.#keyspace.find(0, slot, documents.arena.u8, documents.keyOffset(document), documents.keyLength(document)), nowMs);
+    const [offset, length] = [documents.keyOffset(document), documents.keyLength(document)];
+    const entry = this.#keyspace.find(0, slot, documents.arena.u8, offset, length);
+    return this.#source.use(this.definition.keyType, slot, entry, nowMs);
   }
 
   payloadOf(document: number): string | null {

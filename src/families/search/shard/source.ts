@@ -1,5 +1,7 @@
 /** Reads the value of one key at a time, a hash or a JSON document, by the fields and paths that indexes and queries name. */
-import { expiryFlag, expiryMs, fieldExpiryFlag, typeOfKey, ValueType } from '../../../keyspace/entry.ts';
+import {
+  expiryFlag, expiryMs, fieldExpiryFlag, inUseFlag, isCompressed, typeOfKey, ValueType,
+} from '../../../keyspace/entry.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import { comeBack } from '../../../persistence/cold-values.ts';
 import { latin1 } from '../../../protocol/ascii.ts';
@@ -58,6 +60,18 @@ export class Source {
     this.#entry = comeBack(this.#keyspace, 0, slot, entry);
     this.#nowMs = nowMs;
     return !this.#hasExpiringFields() || !hashes.isOver(this.#entry, nowMs);
+  }
+
+  /**
+   * Does the same for a query, whose reads keep a value plain or make it so. They leave the key's access clock alone,
+   * and only a count or a mark, which the hand takes away (eviction/idle-compression.ts).
+   */
+  use(keyType: IndexDefinition['keyType'], slot: number, entry: number, nowMs: number): boolean {
+    const { arena, compressed } = this.#keyspace;
+    if (entry === 0) return false;
+    if (isCompressed(arena, entry)) compressed.noteRead(entry, true);
+    else arena.i32[entry * 2 + 2]! |= inUseFlag;
+    return this.open(keyType, slot, entry, nowMs);
   }
 
   /** When the key or the next of its fields expires; Infinity for never. */
