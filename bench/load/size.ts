@@ -65,7 +65,9 @@ export async function measureSize(
     return [`${step}: ${titles[field]}`, ...values.map((own) => spread(own)), ...ratios];
   };
 
-  report.section(`${grouped(unitCount * keysPerUnit)} keys in ${round(runs[0]![0]!.usedGb)} GB when plain, rounds: ${rounds}`);
+  report.section(
+    `${grouped(unitCount * keysPerUnit)} keys in ${round(runs[0]![0]!.usedGb)} GB when plain, rounds: ${rounds}`,
+  );
   report.table(
     ['', ...contestants.map(({ name }) => name), ...contestants.slice(1).map(() => 'ratio')],
     Object.entries(shown).flatMap(([step, fields]) => fields.map((field) => row(step as Step, field))),

@@ -179,9 +179,10 @@ test('an index counts as used memory, follows eviction, and gives all memory bac
   await until('the memory is free', async () => await infoOf('used_memory_dataset') <= empty);
 });
 
+const textOf = (i: number): string => `word${i} ${'is one of many '.repeat(10 + i)}`;
+
 test.each(['HASH', 'JSON'])('a %s stays compressed when indexed, and is plain while it is searched', async (type) => {
   const count = 200;
-  const textOf = (i: number): string => `word${i} ${'is one of many '.repeat(10 + i)}`;
   const compressedCount = async () => Number(/^compressed_keys:(\d+)/m.exec(String(await call('INFO')))?.[1] ?? 0);
   const passes = async (ms: number) => await pass(client, ms).then(compressedCount);
   await freeze(client);
