@@ -29,8 +29,6 @@ const contentBytesMax = dictionaryBytesMax - 1024;
 /** The last values of a sample judge its dictionary: an eighth of them, and at most so many. */
 const judgesMax = 48;
 const gainMin = 0.05;
-/** Values that shrink to less than this share already have nothing left that is worth a search. */
-const packedShareMin = 1 / 64;
 /** It takes as long to compress so many bytes as to do a step of training. */
 const bytesPerStep = 16 * 1024;
 /** A rest ends when a stretch of values takes a tenth more than the first did, and after so many stretches. */
@@ -63,8 +61,7 @@ export class DictionaryTrainer {
   }
 
   *#train(type: number, goalBytes: number): Learning {
-    const { bytes, starts, packedShare } = yield* sample(goalBytes);
-    if (packedShare < packedShareMin) return;
+    const { bytes, starts } = yield* sample(goalBytes);
     const judgesFrom = starts.length - 1 - Math.min(judgesMax, starts.length >> 3);
     const search = findSharedPieces({ bytes, starts: starts.slice(0, judgesFrom + 1) }, contentBytesMax);
     let found = search.next();
@@ -82,21 +79,18 @@ export class DictionaryTrainer {
 }
 
 /** Takes each key once, so that what one key has had many times does not count as shared. */
-function* sample(goalBytes: number): Learning<Samples & { packedShare: number }> {
+function* sample(goalBytes: number): Learning<Samples> {
   const bytes = new Uint8Array(goalBytes + bytesOfValueMax);
   const starts = [0];
   const keyHashes = new Set<number>();
-  let [plainSum, packedSum] = [0, 0];
   while (starts.at(-1)! < goalBytes) {
-    const { keyHash, plain, packedBytes } = yield;
+    const { keyHash, plain } = yield;
     if (keyHashes.has(keyHash)) continue;
-    plainSum += plain.length;
-    packedSum += packedBytes;
     keyHashes.add(keyHash);
     bytes.set(plain.subarray(0, bytesOfValueMax), starts.at(-1));
     starts.push(starts.at(-1)! + Math.min(plain.length, bytesOfValueMax));
   }
-  return { bytes, starts, packedShare: packedSum / plainSum };
+  return { bytes, starts };
 }
 
 function* pause(): Learning {

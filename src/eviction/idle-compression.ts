@@ -63,8 +63,6 @@ const steadyShareMax = 1 / 32;
 const marginShareMax = 1 / 16;
 /** A turn may look at so many more keys for each value that it compresses. */
 const keysPerGain = 128;
-/** And at so many fewer for each that is not idle yet, so it ends soon under a hot load, or right after a load. */
-const keysPerEarlyValue = 7;
 /** A shard that seems unchanged since a whole round without work is left alone for so long. */
 const quietMs = 600_000;
 /** A writer looks at keys with this share of the bytes that it has added, and goes on while they shrink by a sixth. */
@@ -245,10 +243,7 @@ export class IdleCompression {
     if (!hasNodes && !compresses && prefix < 0) return true;
     state[State.quietKeys] = -this.#found.length;
     const isEarly = mode.isForced !== true && isInUse(this.#control, db, accessClock(arena, entry), this.#now);
-    if (isEarly && this.#grownBytes === 0) {
-      state[State.turnKeys]! -= keysPerEarlyValue;
-      return true;
-    }
+    if (isEarly && this.#grownBytes === 0) return true;
     if (mode.isForced !== true && this.#isSpared(db, entry)) return true;
     if (hasNodes) return this.#visitNodes(entry, step);
     const bytes = keyspace.entryBytes(entry);

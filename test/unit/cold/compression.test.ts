@@ -1,5 +1,5 @@
 /** Which values are compressed and when, and that commands cannot tell. */
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { slotOfKey } from '../../../src/base/slot-of-key.ts';
 import { Setting } from '../../../src/channel/control.ts';
@@ -38,16 +38,6 @@ function setUp(usesDictionary = true) {
 const nameOf = (i: number): string => `${['user:profile:', 'cache/pages/v2/'][i % 2]}${i * 7919}`;
 
 describe('compression', () => {
-  it('ends a turn soon among values that are not idle yet, and takes them all when they are', () => {
-    const { bench, keyspace, compressed, idle, random } = setUp(false);
-    for (let i = 0; i < 1000; i++) bench.run(['SET', `k${i}`, webValue(random, 2000)]);
-    const scans = vi.spyOn(keyspace, 'scanSlot');
-    idle(30);
-    expect([scans.mock.calls.length > 0, scans.mock.calls.length < 200]).toEqual([true, true]);
-    idle(60);
-    expect(compressed.figure('compressions')).toBe(1000);
-  });
-
   it.each([
     [
       'list',

@@ -70,14 +70,6 @@ it('takes small values to a third, and makes a further dictionary only when the 
   expect(pack(session(), 1000, currents[0])!.length).toBeLessThan(session().length / 3);
 });
 
-it('makes no dictionary for values that shrink to next to nothing without one', () => {
-  const trainer = new DictionaryTrainer(new Dictionaries());
-  train(trainer, 2000, () => Buffer.concat([session(), Buffer.alloc(32_000)]));
-  expect(currentOf(trainer)).toBeUndefined();
-  train(trainer, 20_000, () => session());
-  expect(currentOf(trainer)).toBeDefined();
-});
-
 it('erases a dictionary that is forgotten with its last value, and the samples with it', () => {
   const memory = Dictionaries.memory();
   const trainer = new DictionaryTrainer(new Dictionaries(memory));
