@@ -31,11 +31,11 @@ export function parseMemorySize(text: string): bigint | undefined {
 }
 
 /**
- * INFO's *_human style: `512B`, `1.05M`, `8.00G`. `bytes` is a count of bytes, not negative.
+ * INFO's *_human style: `512B`, `1.05M`, `8.00G`. `bytes` is not negative, and is rounded to a whole number.
  * Two decimals, exact ties to the even digit as C's printf rounds; 1024 PB and more in bytes.
  */
 export function formatBytesHuman(bytes: number | bigint): string {
-  const exact = BigInt(bytes);
+  const exact = typeof bytes === 'bigint' ? bytes : BigInt(Math.round(bytes));
   let divisor = 1024n;
   if (exact < divisor) return `${exact}B`;
   for (const unit of UNITS) {

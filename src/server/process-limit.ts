@@ -31,6 +31,8 @@ const [reserveBytesMin, reserveShare] = [32 * mib, 1 / 32];
 const [waitingShare, closingShare, exhaustedShare] = [1 / 4, 1 / 2, 7 / 8];
 /** The data takes so many times its size: with its fragmentation, and half of the margin of its limit. */
 const dataFactor = 1 + (tightPercent + 1) / 100;
+/** Other processes leave the data this many times its size, since eviction begins a little below a limit. */
+const heldFactor = 1.01;
 /** Commands check the limit from half of it on, or once it is closer than this. The largest string fits. */
 const checkedBytesMin = 768 * mib;
 /** Keys are evicted for clients' buffers up to this share of the limit, and for the effect logs as much. */
@@ -78,6 +80,10 @@ const thisSystem = { residentBytes: processResidentBytes, availableBytes: () => 
 export function effectLogBytesWithin(limitBytes: number, shardCount: number): number {
   const fittingBytes = 2 ** Math.floor(Math.log2((limitBytes * buffersShare) / shardCount));
   return Math.min(effectLogBytes, Math.max(2 * effectBytesMin, fittingBytes));
+}
+
+function reserveOf(limitBytes: number): number {
+  return reserveBytesMin + limitBytes * reserveShare;
 }
 
 export class ProcessLimit {
@@ -173,7 +179,7 @@ export class ProcessLimit {
   }
 
   #reserveBytes(): number {
-    return reserveBytesMin + this.#limitBytes * reserveShare;
+    return reserveOf(this.#limitBytes);
   }
 
   #isChecked(residentBytes: number): boolean {
@@ -203,7 +209,11 @@ export class ProcessLimit {
     const shared = this.#shared;
     const reserveBytes = this.#reserveBytes();
     const isAcute = residentBytes > goalBytes + reserveBytes * waitingShare;
-    const roomBytes = this.#roomOf(sizes, goalBytes);
+    const ownLimitBytes = processLimitBytes(this.#host.config.values['maxmemory-process']);
+    // Only the server's own limit lowers the room below the data. Other processes just keep the data from growing.
+    const ownRoomBytes = this.#roomOf(sizes, ownLimitBytes - reserveOf(ownLimitBytes));
+    const heldBytes = Math.min(ownRoomBytes, shared.roomBytes[0]! || Infinity, Math.ceil(dataBytes * heldFactor));
+    const roomBytes = Math.max(this.#roomOf(sizes, goalBytes), heldBytes);
     const lastBytes = goalBytes + reserveBytes * closingShare;
     // A process that is too large for its data alone still serves reads.
     this.#settledBytes = Math.min(this.#settledBytes, sizes.outsideBytes);
@@ -214,14 +224,14 @@ export class ProcessLimit {
     const storedBytesMax = Math.max(0, roomBytes - dataBytes) + reserveBytes * closingShare;
     shared.commandBytes = Math.max(commandBytesMin, Math.min(leftBytes, storedBytesMax));
     this.#setRoom(roomBytes, dataBytes);
-    this.#check(processLimitBytes(this.#host.config.values['maxmemory-process']));
+    this.#check(ownLimitBytes);
     // Writes no longer go on while an excess is evicted.
     if (isAcute) control.memory.stateOf(allDatabases).inheritedBytes[0] = 0;
     shared.pressure = this.#pressureOf(sizes, goalBytes);
     if (residentBytes <= goalBytes && roomBytes > dataBytes + reserveBytes / 4) return;
     if (residentBytes > goalBytes) this.#closeClients(sizes, goalBytes);
     this.#giveBack(sizes, isAcute);
-    if (shared.roomBytes[0]! <= dataBytes) this.#warn(sizes);
+    if (shared.roomBytes[0]! <= Math.ceil(dataBytes * heldFactor)) this.#warn(sizes);
   }
 
   #pressureOf({ residentBytes, spareBytes }: Sizes, goalBytes: number): Pressure {

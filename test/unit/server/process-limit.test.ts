@@ -14,6 +14,7 @@ function open(policy: string, limitMb: number) {
   const rig = new EvictionRig(policy, 2);
   const { control, keyspaces } = rig.bench;
   const world = { outsideBytes: 100 * mib, hostBytes: Infinity, clients: [] as number[], givings: 0, nowMs: 0 };
+  const warnings: string[] = [];
   const residentBytes = (): number =>
     keyspaces.reduce((sum, { arena }) => sum + arena.residentBytes, world.outsideBytes) +
     world.clients.reduce((sum, bytes) => sum + bytes, 0);
@@ -27,7 +28,7 @@ function open(policy: string, limitMb: number) {
   const host = {
     clock: { now: () => world.nowMs, uptimeMs: () => world.nowMs },
     config: { values: { ...defaultValues(), 'maxmemory-process': limitMb * mib } },
-    logger: { warning: () => undefined },
+    logger: { warning: (text: string) => warnings.push(text) },
     pool: { control, keyspaces },
     threads: { giveBack: async () => void world.givings++ },
   } as unknown as ProcessLimitParts['host'];
@@ -49,7 +50,7 @@ function open(policy: string, limitMb: number) {
   };
   rig.limitBytes = 0;
   look();
-  return { rig, world, control, residentBytes, look, write };
+  return { rig, world, control, residentBytes, look, write, warnings };
 }
 
 describe('the limit of the process', () => {
@@ -128,6 +129,19 @@ describe('the limit of the process', () => {
     look(1000);
     write(20);
     expect(rig.usedBytes).toBeGreaterThan(50 * mib);
+  });
+
+  it.each([0, 20, 40])('warns and keeps all keys when another process leaves %i MB, whatever is freed', (freeMb) => {
+    const { rig, world, residentBytes, look, write, warnings } = open('allkeys-lru', 0);
+    write(30);
+    for (let i = 0; i < 20; i++) {
+      world.hostBytes = residentBytes() + freeMb * mib + 1;
+      world.outsideBytes += i % 2 === 0 ? 10 * mib : -10 * mib;
+      look(1000);
+      rig.settle();
+    }
+    expect(rig.evictedCount).toBe(0);
+    expect(warnings).toEqual([expect.stringMatching(/^The process takes [\d.]+M of the [\d.]+M that it can have/)]);
   });
 
   it('holds the stream of a replica, which keeps its keys', () => {
