@@ -50,6 +50,21 @@ own_features() {
   [ -z "$own" ] || "$own" "$1" 2> /dev/null < /dev/null || :
 }
 
+# Removes from options those that node does not know. They only tune V8, whose releases may drop any of them.
+# shellcheck disable=SC2086
+drop_unknown_options() {
+  takes_options $options && return
+  known=
+  for option in $options; do
+    if takes_options $known "$option"; then known="$known $option"; fi
+  done
+  options=$known
+}
+
+takes_options() {
+  "$node" "$@" --version > /dev/null 2>&1 < /dev/null
+}
+
 # Sets node to the first of these that runs on this host, or says what is needed and ends:
 #
 #   1. the user's Node, if it is a later release of the packaged Node's line and has all features

@@ -81,5 +81,6 @@ export MALLOC_MMAP_THRESHOLD_="${MALLOC_MMAP_THRESHOLD_:-2097152}" MALLOC_TRIM_T
 # The baseline compiler is off: its code would take 4 MB in each thread, also for functions that are optimized since.
 # Its mode of saving memory is off but for our own collections (base/large-garbage.ts).
 read -r options < "$root/src/node-options.txt"
+[ "$node" != "$own" ] || drop_unknown_options
 # shellcheck disable=SC2086
 exec "$node" $options "$main" "$@"

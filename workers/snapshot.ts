@@ -1,5 +1,4 @@
 /** Runs the threads that take in snapshots, and that do the work on files around them. */
-import { setPriority } from 'node:os';
 import { Clock } from '../src/base/clock.ts';
 import { nameThread } from '../src/base/thread-name.ts';
 import { checksumOfFile } from '../src/persistence/checksums.ts';
@@ -18,8 +17,6 @@ import { startThread } from '../src/server/threads/start-thread.ts';
 
 export { packBatch } from '../src/persistence/snapshot/packing-threads.ts';
 
-/** The priority that these threads get. They then have a third of the share of processor time of the threads that serve clients. */
-const priority = 5;
 /** A thread that has had no task for this time is parked, and frees the buffers of its tasks. */
 const tidyAfterMs = 300;
 
@@ -28,16 +25,6 @@ const keptParts: object[] = [];
 const packingThreads = new PackingThreads(() => startThread('snapshot'));
 
 nameThread('snapshot');
-
-/** If processors are scarce, clients come first, but a load keeps its priority. Only Linux has priorities of single threads. */
-function lowerPriority(): void {
-  if (process.platform !== 'linux') return;
-  try {
-    setPriority(0, priority);
-  } catch {
-    // Where the system forbids it, as some sandboxes do, these threads have the same share as all others.
-  }
-}
 
 export default async function run(task: SnapshotTask): Promise<SnapshotResult> {
   return await readably(() => runSnapshotThread(task, packingThreads));
@@ -89,9 +76,8 @@ function tidy(): void {
   globalThis.gc?.();
 }
 
-/** Runs `action` in the background. Its error is made readable, since only its text gets to the other thread. */
+/** Runs `action`. Its error is made readable, since only its text gets to the other thread. */
 async function readably<Result>(action: () => Result | Promise<Result>): Promise<Result> {
-  lowerPriority();
   clearTimeout(tidying);
   try {
     return await action();

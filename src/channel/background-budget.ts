@@ -5,14 +5,18 @@
  * That rate follows the load within tenths of a second. A door that falls behind needs the CPU at once, so it pauses
  * all steps. The time for such pauses is a second bucket, which fills only while no request is late. So a node that
  * stays saturated has no pauses.
+ *
+ * The budget also tallies how long steps have run, from which the main thread sees if they get their least share.
  */
 import type { Layout } from './layout.ts';
 
-const Float = { cores: 0, spentUntilMs: 1, lateAtMs: 2, pausedMs: 3 } as const;
+const Float = { cores: 0, spentUntilMs: 1, lateAtMs: 2, pausedMs: 3, workedMs: 4, refusalCount: 5 } as const;
 /** Unused time is kept for so long, which is more than a worker oversleeps. */
 const keptMs = 2;
 /** A longer step was preempted or has waited for a disk, which takes no CPU time. */
 const chargedMsMax = 5;
+/** The tally takes a longer step for preempted. It has to err low, since the least share depends on it. */
+const talliedMsMax = 1;
 /** A request that has waited so long for its door is late. */
 export const lateMs = 3;
 /** The pause for a late request. A door looks at one about every 4 ms (door/request-timer.ts). */
@@ -24,7 +28,7 @@ export class BackgroundBudget {
   readonly #floats: Float64Array;
 
   constructor(layout: Layout) {
-    this.#floats = layout.floats(4);
+    this.#floats = layout.floats(6);
   }
 
   /** The number of cores that steps may keep busy. There is no limit until it is set. */
@@ -34,6 +38,20 @@ export class BackgroundBudget {
 
   set cores(cores: number) {
     this.#floats[Float.cores] = cores;
+  }
+
+  /** The CPU time of all steps so far, as an estimate. */
+  get workedMs(): number {
+    return this.#floats[Float.workedMs]!;
+  }
+
+  /** How often a job had to wait for the budget. */
+  get refusalCount(): number {
+    return this.#floats[Float.refusalCount]!;
+  }
+
+  noteRefusal(): void {
+    this.#floats[Float.refusalCount]!++;
   }
 
   /** Returns the time from the uptime `nowMs` until the next step may begin. */
@@ -57,5 +75,6 @@ export class BackgroundBudget {
     const floats = this.#floats;
     const costMs = Math.min(toMs - fromMs, chargedMsMax) / this.cores;
     floats[Float.spentUntilMs] = Math.max(floats[Float.spentUntilMs]!, fromMs - keptMs) + costMs;
+    floats[Float.workedMs]! += Math.min(toMs - fromMs, talliedMsMax);
   }
 }

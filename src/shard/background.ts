@@ -156,6 +156,7 @@ export class Background {
         this.#turn = turn;
         return 0;
       }
+      if (ownMs === 0) this.#budget.noteRefusal();
       leastMs = Math.min(leastMs, restMs);
     }
     if (leastMs === Infinity) this.#doneBits = this.#lostSteps = 0;

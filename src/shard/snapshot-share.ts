@@ -8,7 +8,7 @@
  * pass the current number of a database, and everything else here uses its number in the view.
  *
  * A value that finds no room in the log goes into a second, larger one. So no holder of the lock waits for the reader,
- * which has a low priority and may be busy with other shards.
+ * which may be busy with other shards.
  *
  * All state that outlives a command is in the log and in the shard's memory: whichever thread holds the lock saves keys here.
  */

@@ -2,6 +2,7 @@
  * How a test starts a server: with the Node that runs the test where that is new enough, else with the Node that the package
  * tessera-server fetches. The package tessera-testing has none to fall back to.
  */
+import { spawnSync } from 'node:child_process';
 import { accessSync, constants, existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -17,6 +18,8 @@ declare const WebAssembly: { validate(code: Uint8Array): boolean };
  * compile them at each start, which costs more than a test gains from them. The room for young objects holds all that a start makes.
  */
 const nodeOptions = ['--disable-sigusr1', '--disable-warning=ExperimentalWarning', '--min-semi-space-size=16', '--max-semi-space-size=16', '--v8-pool-size=0'];
+
+let knownOptions: readonly string[] | undefined;
 
 export interface LaunchCommand {
   readonly program: string;
@@ -38,7 +41,15 @@ export function launchCommand(): LaunchCommand {
 
 /** Starts what was built in `root` for tests, with the Node of this process. */
 export function quickCommand(root: string): LaunchCommand {
-  return { program: process.execPath, words: [...nodeOptions, join(root, 'dist/src/quick-start.js')], environment: compileCache(root) };
+  knownOptions ??= optionsKnownTo(process.execPath);
+  const words = [...knownOptions, join(root, 'dist/src/quick-start.js')];
+  return { program: process.execPath, words, environment: compileCache(root) };
+}
+
+/** Returns those of our options that a Node takes. A release of V8 may drop any of its own. */
+export function optionsKnownTo(node: string): readonly string[] {
+  const takes = (...options: string[]): boolean => spawnSync(node, [...options, '--version']).status === 0;
+  return takes(...nodeOptions) ? nodeOptions : nodeOptions.filter((option) => takes(option));
 }
 
 function isNewEnough(): boolean {

@@ -6,6 +6,7 @@ import {
 } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { optionsKnownTo } from '../../src/testing/launch-command.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 
 const scripts = ['launch.sh', 'find-node.sh', 'fetch-node.sh', 'node-options.txt'].map((name) => new URL(`../../src/${name}`, import.meta.url).pathname);
@@ -38,6 +39,13 @@ function writeNode(path: string, name: string, features: 'all' | 'some' | 'none'
   const check = features === 'none' ? 'echo SyntaxError >&2; exit 1' : `echo ${features}; exit`;
   const probes = `case $1 in --version) echo ${version}; exit ;; */node-check.[jt]s) ${check} ;; esac`;
   writeProgram(path, `${probes}\nprintf '%s\\n' ${name} "$$" "$@"`);
+}
+
+/** Writes a Node with all features that ends at an option which V8 has dropped, as Node does. */
+function writeNodeWithout(path: string, dropped: string): void {
+  writeNode(`${path}-complete`, 'from-path');
+  const refusal = `case " $* " in *' ${dropped}'*) echo 'node: bad option' >&2; exit 9 ;; esac`;
+  writeProgram(path, `${refusal}\nexec ${path}-complete "$@"`);
 }
 
 /** Gives a tree what it needs to fetch a Node. Returns a PATH whose npm brings one that says `fetched`. */
@@ -137,6 +145,13 @@ describe('launch.sh', () => {
     expect(launch(join(root, 'src/launch.sh'), tools, ...words)).toMatchObject({ name: 'from-path', isSameProcess: true, stderr: '', status: 0 });
   });
 
+  it('starts a Node of PATH without an option that it does not know, and with all others', () => {
+    const [root, tools] = [makeTree('src/main.ts'), bareTools()];
+    writeNodeWithout(join(tools, 'node'), '--no-sparkplug');
+    const args = [...nodeOptions.filter((option) => option !== '--no-sparkplug'), join(root, 'src/main.ts'), 'a b'];
+    expect(launch(join(root, 'src/launch.sh'), tools, 'a b')).toMatchObject({ args, stderr: '', status: 0 });
+  });
+
   it('fetches a Node for --version where that of PATH has only some features, and goes on without if that fails', () => {
     const root = makeTree('src/main.ts');
     const [tools, withoutNpm] = [prepareFetch(root), bareTools()];
@@ -225,6 +240,14 @@ describe('launch.sh', () => {
     expect(status).toBe(1);
     expect(stderr).toContain('tessera: needs Node 24 or newer, and there is none in PATH.\n');
   });
+});
+
+it('the testing library leaves out an option that Node does not know', () => {
+  const node = join(makeTempDir('node'), 'node');
+  writeNodeWithout(node, '--min-semi-space-size');
+  const all = optionsKnownTo(process.execPath);
+  expect(all).toContain('--min-semi-space-size=16');
+  expect(optionsKnownTo(node)).toEqual(all.filter((option) => option !== '--min-semi-space-size=16'));
 });
 
 describe('the command tessera', () => {

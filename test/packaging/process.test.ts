@@ -1,9 +1,9 @@
 /** The server as a process: its pid, title, pid file, background start and signals, as supervisors see them. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { isAlive } from '../../src/base/is-alive.ts';
 import { claimPort } from '../support/free-port.ts';
 import { isLong, longOnly } from '../support/long-run.ts';
@@ -79,19 +79,6 @@ describe('the process', () => {
     expect(status).toBe(1);
     expect(stdout).toContain(reason);
     expect(readFileSync(join(dir, 'pid'), 'utf8')).toBe(`${server.pid}\n`);
-    await server.stop();
-  });
-
-  it.runIf(isLong)('writes snapshots where the system forbids to set priorities', async () => {
-    const forbid = join(makeTempDir('forbid'), 'forbid.cjs');
-    writeFileSync(forbid, `require('node:os').setPriority = () => { require('node:fs').writeSync(2, 'forbidden\\n'); throw new Error('EPERM'); };
-      require('node:module').syncBuiltinESMExports();`);
-    vi.stubEnv('NODE_OPTIONS', `--require=${forbid}`);
-    const server = await start().finally(() => vi.unstubAllEnvs());
-    const client = await RespClient.connect(server.address);
-    expect(await client.call('SAVE')).toBe('OK');
-    await expect.poll(() => server.log, { timeout: 10_000 }).toContain('forbidden');
-    client.close();
     await server.stop();
   });
 

@@ -1,6 +1,6 @@
 /**
- * The threads that compress for a snapshot's thread. It starts them itself, which costs no door any time. On Linux
- * they have its low priority from their first instruction on. A snapshot does without those that cannot start.
+ * The threads that compress for a snapshot's thread. It starts them itself, which costs no door any time.
+ * A snapshot does without those that cannot start.
  */
 import type { Piscina } from 'piscina';
 import { bytesPerPackingThread } from '../../base/capacities.ts';

@@ -19,7 +19,7 @@ function compressorsOf({ pid }: Server): number[] | undefined {
   }
 }
 
-test.runIf(canRun)('its threads have a low priority, write all data, and end', { timeout: 3 * waitMs }, async () => {
+test.runIf(canRun)('its threads keep their priority, write all data, and end', { timeout: 3 * waitMs }, async () => {
   const config = { save: '', appendonly: 'no', cores: '4', 'enable-debug-command': 'yes' };
   const server = await startTessera({ shards: 2, config });
   const client = await connect(server, 'tcp', waitMs);
@@ -30,7 +30,7 @@ test.runIf(canRun)('its threads have a low priority, write all data, and end', {
     expect(await client.call('SAVE')).toBe('OK');
     return compressorsOf(server)?.map((id) => getPriority(id))[0];
   };
-  expect(await until('a thread compresses', save, waitMs)).toBeGreaterThan(0);
+  expect(await until('a thread compresses', save, waitMs)).toBe(getPriority(server.pid));
   await save();
   await until('the threads have ended', () => compressorsOf(server)?.length === 0);
   expect(await client.call('DEBUG', 'RELOAD', 'NOSAVE')).toBe('OK');

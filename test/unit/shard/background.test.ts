@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import { Control } from '../../../src/channel/control.ts';
 import { LockMode } from '../../../src/channel/shard-locks.ts';
-import { backgroundCores } from '../../../src/server/threads/background-share.ts';
+import { backgroundCores, LeastShare } from '../../../src/server/threads/background-share.ts';
 import { Background, type Job } from '../../../src/shard/background.ts';
 import { stepMs } from '../../../src/shard/timed-step.ts';
 
@@ -160,6 +160,54 @@ describe('the share of background work', () => {
 
   it('has all cores of an idle node', () => {
     expect(backgroundCores(16, 0)).toBe(16);
+  });
+});
+
+describe('the least share', () => {
+  interface BusyHost {
+    /** How much later than asked a worker wakes. */
+    wakeMs?: number;
+    /** How long a worker is preempted after each 3 ms of work. */
+    preemptedMs?: number;
+    /** The time between two late requests. */
+    latePeriodMs?: number;
+  }
+
+  /** Returns the share of one core that the jobs of a saturated node get in 30 s, and the last rate of the budget. */
+  function runOn({ wakeMs = 0, preemptedMs = 0, latePeriodMs = Infinity }: BusyHost) {
+    const { control, state, background, workedMs } = open();
+    const budget = control.backgroundBudget;
+    const least = new LeastShare(budget);
+    let [pieces, tickedMs, lateAtMs] = [0, state.nowMs, state.nowMs];
+    state.onPiece = () => void (state.nowMs += ++pieces % 300 === 0 ? preemptedMs : 0);
+    budget.cores = backgroundCores(1, 1);
+    for (const endMs = state.nowMs + 30_000; state.nowMs < endMs;) {
+      const restMs = background.step();
+      if (restMs > 0) state.nowMs += restMs + wakeMs;
+      while (lateAtMs + latePeriodMs <= state.nowMs) budget.noteLateRequest((lateAtMs += latePeriodMs));
+      if (state.nowMs < tickedMs + 100) continue;
+      budget.cores = least.next(1, state.nowMs - tickedMs);
+      tickedMs = state.nowMs;
+    }
+    return { share: workedMs() / 30_000, budget, least };
+  }
+
+  it.each<BusyHost>([
+    {},
+    { wakeMs: 12 },
+    { preemptedMs: 12 },
+    { latePeriodMs: 20 },
+    { wakeMs: 4, preemptedMs: 6, latePeriodMs: 40 },
+  ])('is about an eighth of the cores on a host with %o', (host) => {
+    const { share } = runOn(host);
+    expect(share).toBeGreaterThan(0.09);
+    expect(share).toBeLessThan(0.14);
+  });
+
+  it('has its usual rate again some seconds after the work has ended', () => {
+    const { budget, least } = runOn({ wakeMs: 12 });
+    expect(budget.cores).toBeGreaterThan(0.25);
+    expect(Array.from({ length: 60 }, () => least.next(1, 100)).at(-1)).toBe(1 / 8);
   });
 });
 
