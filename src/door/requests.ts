@@ -61,8 +61,8 @@ export function unknownCommandText(request: Request): string {
 }
 
 /** Whether the configuration allows the container's commands to this client. */
-export function passesGate({ connection }: Session, { gate }: ContainerCommand, { config }: AnyDoorNode): boolean {
-  if (gate === undefined) return true;
+export function passesGate(session: Session, { gate }: ContainerCommand, { config }: AnyDoorNode): boolean {
+  if (gate === undefined || session.who.mayDebug) return true;
   const who = config.values[gate];
-  return who === 'yes' || (who === 'local' && isLocal(connection));
+  return who === 'yes' || (who === 'local' && isLocal(session.connection));
 }

@@ -32,6 +32,7 @@ function ofDirectory(info: Fields): Finding[] {
     : 'Make sure that dir exists, and send BGSAVE.';
   return [
     loss !== undefined && problem('directory-missing', 'error', `the data is only in memory: ${loss}`, remedy),
+    // Only rc.5 has this field. Such a node would not start again after an upgrade.
     newer !== undefined && problem('newer-file-not-loaded', 'warning', `the start has not loaded the newer ${newer}`,
       'The log says how to load it. If it is obsolete, move it away.'),
   ];

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Logger } from '../../src/base/logger.ts';
 import { notedVerdict, notedWrittenMs } from '../../src/server/persistence/dump-age.ts';
-import { reportIgnoredDump } from '../../src/server/persistence/ignored-dump.ts';
+import { isDumpNewer } from '../../src/server/persistence/ignored-dump.ts';
 import { refuseNewerLogs } from '../../src/server/persistence/unloaded-files.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 
@@ -13,29 +13,21 @@ function copyOf(folder: string) {
   cpSync(join(import.meta.dirname, 'dump-notes'), dir, { recursive: true });
   const [root, dumpPath] = [join(dir, folder), join(dir, 'dump.rdb')];
   const logPath = join(root, 'appendonly.aof.1.incr.aof');
-  const warnings: string[] = [];
-  const logger = { notice() {}, warning: (text: string) => warnings.push(text) } as unknown as Logger;
-  const warningsOf = async (report: () => Promise<unknown>): Promise<string> => {
-    await report();
-    return warnings.splice(0).join('\n');
-  };
+  const logger = { notice() {}, warning: expect.unreachable } as unknown as Logger;
   return {
     root,
     dumpPath,
     logPath,
-    startWithAof: () => warningsOf(() => reportIgnoredDump(logger, dumpPath, root, [logPath])),
+    isNewer: () => isDumpNewer(logger, dumpPath, root, [logPath]),
     startWithoutAof: () => refuseNewerLogs({ root, dumpPath, appendFilename: 'appendonly.aof' }).then(() => '', String),
   };
 }
 
-test.each([
-  ['covered', /^$/],
-  ['newer', /dump\.rdb is newer than the append only files/],
-])('the notes of a snapshot that is %s', async (verdict, warning) => {
-  const { root, dumpPath, logPath, startWithAof, startWithoutAof } = copyOf(verdict);
+test.each(['covered', 'newer'])('the notes of a snapshot that is %s', async (verdict) => {
+  const { root, dumpPath, logPath, isNewer, startWithoutAof } = copyOf(verdict);
   for (const path of [logPath, join(root, 'tessera.layout')]) writeFileSync(path, 'not read');
   expect([notedVerdict(root, dumpPath), notedWrittenMs(root)]).toEqual([verdict, 1_700_086_400_000]);
-  expect(await startWithAof()).toMatch(warning);
+  expect(await isNewer()).toBe(verdict === 'newer');
   expect(await startWithoutAof()).toContain('were in use at 2023-11-15T22:13:20.000Z');
 });
 

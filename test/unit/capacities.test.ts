@@ -36,7 +36,7 @@ const others: Record<string, readonly string[]> = {
     'late-facts textBytesMax',
     'received-stream memoryBytesMax',
     'batch-order turnCount',
-    'dump-age endBytes',
+    'dump-age endBytes fieldsBytes',
     'snapshots unusedLogBytes',
     'empty-parts logBytes',
     'received-file headBytes',

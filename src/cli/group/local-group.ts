@@ -15,7 +15,7 @@ const askAgainMs = 100;
 /** The time does not count while replicas copy the data. */
 const wellMsMax = 120_000;
 /** Waiting does not end these problems, and the group serves with them. */
-const lastingProblems = ['out-of-memory', 'newer-file-not-loaded'];
+const lastingProblems = ['out-of-memory'];
 
 export async function createGroup(request: CreateGroupRequest, terminal: Terminal): Promise<void> {
   const { memberCount, hasWitness, basePort } = request;

@@ -24,6 +24,8 @@ export class Identity {
   isInternal = false;
   /** Whether what the client sends was logged by another node, or is the node's own (RequestFlag.replay). */
   isReplaying = false;
+  /** Whether the client is the node itself, and may use DEBUG whatever `enable-debug-command` says. */
+  mayDebug = false;
   /** The member of the group whose client the connection stands for, and that client's id and address there. */
   relayed: { readonly member: string; readonly id: number; readonly address: string } | undefined;
   /** Defined while the connection may be a member's link: the error for it if it is not, or '' if there is room for it (socket/admission.ts). */

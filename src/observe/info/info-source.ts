@@ -154,7 +154,7 @@ export interface InfoSource {
     readonly compaction: DiskWork & { readonly failureCount: number };
     readonly backup: { readonly isRunning: boolean };
     /** What has become of the data files, or ''; and a file with newer data than the start has loaded. */
-    readonly directory?: { readonly loss: string; readonly unloaded: { readonly path: string } | undefined };
+    readonly directory?: { readonly loss: string };
     /** Whether append-only files are in force. */
     readonly isLogging: boolean;
     /** The keys that were taken from dump.rdb at the start. */

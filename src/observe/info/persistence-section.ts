@@ -36,7 +36,7 @@ export function persistenceFields(context: InfoContext): readonly Field[] {
 /** Returns the fields that are only there while something is wrong with the files in the data directory. */
 function directoryFields({ source }: InfoContext): readonly Field[] {
   const directory = source.persistence?.directory;
-  return Object.entries({ data_files_lost: directory?.loss, newer_file_not_loaded: directory?.unloaded?.path })
+  return Object.entries({ data_files_lost: directory?.loss })
     .flatMap(([name, text]) => (text ? [[name, text.replace(/[\r\n]+/g, ' ')] as const] : []));
 }
 

@@ -14,6 +14,7 @@ interface InternalClientOptions {
   readonly db?: number;
   /** Whether `executeAll` returns error replies among the others, instead of throwing the first. */
   readonly keepsErrors?: boolean;
+  readonly mayDebug?: boolean;
 }
 
 export class InternalClient {
@@ -23,11 +24,13 @@ export class InternalClient {
   readonly #isSettled: () => boolean;
   readonly #isReplaying: boolean;
 
-  constructor(door: Door, { isReplaying = false, db = 0, keepsErrors = false }: InternalClientOptions = {}) {
+  constructor(door: Door, options: InternalClientOptions = {}) {
+    const { isReplaying = false, db = 0, keepsErrors = false, mayDebug = false } = options;
     const keep = (reply: unknown): void => { this.#replies.push(reply); };
     this.#socket = new ReplySink(keep, keepsErrors ? keep : undefined);
     const { session, receive } = door.acceptInternal(this.#socket as unknown as Socket);
     session.who.isReplaying = this.#isReplaying = isReplaying;
+    session.who.mayDebug = mayDebug;
     session.modes.db = db;
     this.#receive = receive;
     this.#isSettled = () => session.replies.isSettled && session.wait.reason === Wait.nothing && session.connection.input.length === 0 && session.connection.output.isEmpty;

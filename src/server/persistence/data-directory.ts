@@ -22,7 +22,7 @@ import { incrementName, manifestName } from '../../persistence/manifest.ts';
 import { PersistenceError } from '../../persistence/persistence-error.ts';
 import type { Host } from '../host.ts';
 import { reenterDirectory } from '../threads/working-directory.ts';
-import { fingerprintOf, neverUsedMs, noteVerdict, noteWrittenMs, type UnloadedFile } from './dump-age.ts';
+import { neverUsedMs, noteVerdict, noteWrittenMs } from './dump-age.ts';
 
 type Surroundings = Pick<Host, 'clock' | 'config' | 'logger' | 'pool'>;
 
@@ -42,14 +42,12 @@ const secondsBetweenFileLooks = 10;
 export class DataDirectory {
   /** What has become of the files, as a clause; '' while they are in place. */
   loss = '';
-  /** A file with newer data than the start has loaded, for as long as it lies there unchanged. */
-  unloaded: UnloadedFile | undefined;
+  /** The time that this process has last stored in `tessera.written`. */
+  notedMs: number | undefined;
   readonly #host: Surroundings;
   readonly #files: KeptFiles;
   /** The inodes of `dir` when a snapshot was last written or loaded, and of the generation in force. */
   readonly #inodes = new Map<string, number | undefined>();
-  /** The time of `unloaded` when its contents were last compared. */
-  #comparedMs = 0;
   #noteCount = 0;
   #seconds = 0;
   #isLooking = false;
@@ -77,15 +75,17 @@ export class DataDirectory {
   async noteUse(dumpPath?: string, isExport = false): Promise<void> {
     const { root } = this.#files;
     if (this.loss !== '') return;
-    const verdict = dumpPath === undefined ? undefined : noteVerdict(root, dumpPath, 'covered');
-    await Promise.all([verdict, noteWrittenMs(root, isExport ? neverUsedMs : this.#host.clock.now())]);
+    // In this order, since a new time voids the snapshot's own mark (dump-age.ts).
+    if (dumpPath !== undefined) await noteVerdict(root, dumpPath, 'covered');
+    const timeMs = isExport ? neverUsedMs : Math.floor(this.#host.clock.now());
+    if (await noteWrittenMs(root, timeMs)) this.notedMs = timeMs;
   }
 
   everySecond(): void {
     if (this.#isLooking) return;
     const looksAtFiles = ++this.#seconds % secondsBetweenFileLooks === 0 || this.loss !== '';
     this.#isLooking = true;
-    void Promise.all([this.look(looksAtFiles), this.#lookAtUnloaded()]).finally(() => (this.#isLooking = false));
+    void this.look(looksAtFiles).finally(() => (this.#isLooking = false));
   }
 
   /** Updates `loss`, and resolves with it. A disk that answers with other errors has lost nothing so far. */
@@ -149,18 +149,6 @@ export class DataDirectory {
     const inode = await inodeOf(directory);
     if (inode === undefined) return `${directory} is gone`;
     return inode === (this.#inodes.get(directory) ?? inode) ? '' : `${directory} has been replaced`;
-  }
-
-  async #lookAtUnloaded(): Promise<void> {
-    if (this.unloaded === undefined) return;
-    const { path, fingerprint } = this.unloaded;
-    try {
-      const { mtimeMs } = await fileSystem().stat(path);
-      if (mtimeMs !== this.#comparedMs && fingerprintOf(path) !== fingerprint) this.unloaded = undefined;
-      this.#comparedMs = mtimeMs;
-    } catch (error) {
-      if (!isStillThere(error)) this.unloaded = undefined;
-    }
   }
 
   #setLoss(loss: string): void {

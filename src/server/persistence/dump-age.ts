@@ -6,6 +6,9 @@
  *   tessera.snapshot   the fingerprint of a snapshot whose data they have; with `newer`, of one that has more
  *   tessera.written    when the node last opened or closed them, or saved; beside those of Redis also their sizes
  *
+ * A crash can come between a snapshot and the first note. So a snapshot that is taken while the files are written has
+ * the time of the second note in its auxiliary field `aof-noted`. While that note stays the same, they have its data.
+ *
  * Files of Redis and of earlier releases come without the second note. Their own times are all there is, so those are
  * used once, and the result is noted.
  */
@@ -15,12 +18,7 @@ import { diskFiles } from '../../persistence/files.ts';
 import { readTextFile } from '../../persistence/text-file.ts';
 import { withFile } from '../../persistence/with-file.ts';
 
-/** A file with newer data than a start has loaded. */
-export interface UnloadedFile {
-  readonly path: string;
-  readonly fingerprint: string;
-}
-
+/** Only earlier releases note `newer`: they started beside such a snapshot. */
 export type Verdict = 'covered' | 'newer';
 
 /** The time in `tessera.written` of files that were written once, and on which no reply has relied. */
@@ -33,6 +31,14 @@ const marks: Readonly<Record<Verdict, string>> = { covered: '', newer: 'newer ' 
 const endBytes = 128;
 /** The auxiliary field `ctime`, as an int32 or as ten digits. */
 const timeField = /\xfa.ctime(?:\xc2(.{4})|\n(\d{10}))/s;
+const notedField = /\xfa\taof-noted\r(\d{13})/;
+/** The auxiliary fields up to `aof-noted` take less than this. */
+const fieldsBytes = 1024;
+
+/** Returns the auxiliary field for a snapshot that begins while the append-only files are written. */
+export function coverageField(writtenMs: number | undefined): Readonly<Record<string, string>> {
+  return writtenMs === undefined ? {} : { 'aof-noted': String(writtenMs) };
+}
 
 /** Notes whether the append-only files in `root` have all that the snapshot has. */
 export async function noteVerdict(root: string, dumpPath: string, verdict: Verdict): Promise<void> {
@@ -45,12 +51,21 @@ export async function noteVerdict(root: string, dumpPath: string, verdict: Verdi
 
 export function notedVerdict(root: string, dumpPath: string): Verdict | undefined {
   const [note, fingerprint] = [readNote(root, fingerprintName), fingerprintOf(dumpPath)];
-  return (['covered', 'newer'] as const).find((verdict) => note === marks[verdict] + fingerprint);
+  const noted = (['covered', 'newer'] as const).find((verdict) => note === marks[verdict] + fingerprint);
+  if (noted !== undefined) return noted;
+  const [, time] = notedField.exec(endsOf(dumpPath, fieldsBytes).head.toString('latin1')) ?? [];
+  return Number(time) === notedWrittenMs(root) ? 'covered' : undefined;
 }
 
-/** `foreignSizes` describes files that Redis may go on to write, which voids the note. */
-export async function noteWrittenMs(root: string, writtenMs: number, foreignSizes = ''): Promise<void> {
-  await replaceFile(`${root}/${writtenName}`, `${Math.floor(writtenMs)}\n${foreignSizes}`).catch(ignoreSystemError);
+/** Resolves with whether it is stored. `foreignSizes` describes files that Redis may go on to write, which voids it. */
+export async function noteWrittenMs(root: string, writtenMs: number, foreignSizes = ''): Promise<boolean> {
+  try {
+    await replaceFile(`${root}/${writtenName}`, `${Math.floor(writtenMs)}\n${foreignSizes}`);
+    return true;
+  } catch (error) {
+    ignoreSystemError(error);
+    return false;
+  }
 }
 
 export function notedWrittenMs(root: string, foreignSizes = ''): number | undefined {
@@ -73,14 +88,14 @@ export function fingerprintOf(path: string): string {
   return `${sizeBytes} ${head.toString('base64')} ${tail.toString('base64')}\n`;
 }
 
-function endsOf(path: string): { readonly sizeBytes: number; readonly head: Buffer; readonly tail: Buffer } {
+function endsOf(path: string, count = endBytes): Readonly<{ sizeBytes: number; head: Buffer; tail: Buffer }> {
   return withFile(diskFiles, path, 'read', (file) => {
     const sizeBytes = diskFiles.sizeBytes(file);
     const readAt = (position: number): Buffer => {
-      const bytes = Buffer.alloc(endBytes);
-      return bytes.subarray(0, diskFiles.read(file, bytes, 0, endBytes, position));
+      const bytes = Buffer.alloc(count);
+      return bytes.subarray(0, diskFiles.read(file, bytes, 0, count, position));
     };
-    return { sizeBytes, head: readAt(0), tail: readAt(Math.max(0, sizeBytes - endBytes)) };
+    return { sizeBytes, head: readAt(0), tail: readAt(Math.max(0, sizeBytes - count)) };
   });
 }
 

@@ -40,11 +40,17 @@ export class DumpFile {
     return withPlainDump(path, (plainPath) => this.#load(plainPath, isMerged));
   }
 
-  async #load(path: string, isMerged: boolean): Promise<void> {
+  /** Loads the file with its expired keys too, as append-only files are loaded. Throws PersistenceError. */
+  loadWhole(path: string): Promise<void> {
+    return withPlainDump(path, (plainPath) => this.#load(plainPath, false, true));
+  }
+
+  async #load(path: string, isMerged: boolean, keepsExpired = false): Promise<void> {
     const { config: { values }, clock, pool } = this.#server;
     const startMs = clock.now();
     const plan: DumpPlan = {
-      origin: 'dump', path, databaseCount: values['cluster-enabled'] ? 1 : values.databases, nowMs: startMs,
+      origin: 'dump', path, databaseCount: values['cluster-enabled'] ? 1 : values.databases,
+      nowMs: keepsExpired ? 0 : startMs,
       keyDelayUs: values['key-load-delay'], skipsUnreadable: values['skip-unreadable-keys'],
     };
     const load = new ParallelLoad(this.#server, plan);

@@ -77,11 +77,12 @@ export async function loadWithCommands(server: LoadingHost, path: string): Promi
 
 /** Stops expiry and lifts the limit on memory until the returned function is called. */
 export function beginLoading(server: Pick<Host, 'pool' | 'setting'>): () => void {
-  const activeExpire = server.pool.control.settings[Setting.activeExpire]!;
+  const { settings } = server.pool.control;
+  const [keepsAllKeys, activeExpire] = [settings[Setting.keepsAllKeys]!, settings[Setting.activeExpire]!];
   server.setting(Setting.keepsAllKeys, 1);
   server.setting(Setting.activeExpire, 0);
   return () => {
-    server.setting(Setting.keepsAllKeys, 0);
+    server.setting(Setting.keepsAllKeys, keepsAllKeys);
     server.setting(Setting.activeExpire, activeExpire);
   };
 }

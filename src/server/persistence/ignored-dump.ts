@@ -1,48 +1,88 @@
 /**
- * Says at the start that a dump.rdb is not loaded, since append-only files are the data. Somebody may have put it there
- * to restore it. Nothing is said of one that the node has written or taken over itself (dump-age.ts).
+ * Keeps a start with `appendonly yes` from serving append-only files that lack writes of the dump.rdb beside them.
+ * A snapshot that the node has written or taken over itself is known to be in those files (dump-age.ts).
  */
 import { statSync } from 'node:fs';
 import { ignoreSystemError } from '../../base/durable-file.ts';
 import type { Logger } from '../../base/logger.ts';
-import { dumpTimes, fingerprintOf, notedVerdict, notedWrittenMs, noteVerdict, type UnloadedFile } from './dump-age.ts';
+import { PersistenceError } from '../../persistence/persistence-error.ts';
+import { encodeRequest } from '../../protocol/encode-request.ts';
+import { InternalClient } from '../doors/internal-client.ts';
+import { dumpTimes, notedVerdict, notedWrittenMs, noteVerdict } from './dump-age.ts';
+import { beginLoading, type LoadingHost } from './foreign-loader.ts';
+import { loadInPlace } from './load-in-place.ts';
 
 /**
- * Has to be called before the append-only files, `logPaths` in `root`, are changed. Resolves with the snapshot if it
- * was written after them.
+ * Resolves with whether the snapshot was written after the append-only files, `logPaths` in `root`, and so has to be
+ * called before they are changed. It logs an older one, which somebody may have put there to restore it.
  */
-export async function reportIgnoredDump(
+export async function isDumpNewer(
   logger: Logger,
   dumpPath: string,
   root: string,
   logPaths: readonly string[],
-): Promise<UnloadedFile | undefined> {
+): Promise<boolean> {
   try {
     const noted = notedVerdict(root, dumpPath);
-    if (noted === 'covered') return undefined;
+    if (noted === 'covered') {
+      // The snapshot's own mark holds only until the time in `tessera.written` changes.
+      await noteVerdict(root, dumpPath, 'covered');
+      return false;
+    }
     const writtenMs = notedWrittenMs(root);
     const { firstMs, lastMs } = dumpTimes(dumpPath);
     const isMarked = noted === 'newer';
     const isNewer =
       writtenMs === undefined ? firstMs > boundByFileTimes(logPaths, isMarked) : isMarked || lastMs >= writtenMs;
-    if (!isNewer && writtenMs === undefined) {
+    if (isNewer) return true;
+    if (writtenMs === undefined) {
       logger.notice(`${dumpPath} is not loaded: with appendonly yes the append only files are the data`);
       await noteVerdict(root, dumpPath, 'covered');
-      return undefined;
+    } else {
+      logger.warning(
+        `WARNING ${dumpPath} is older than the append only files, and is NOT loaded: with appendonly yes they are ` +
+          'the data. To restore it, stop the server before it writes a snapshot over the file, ' +
+          `move ${root} away, and start again`,
+      );
     }
-    logger.warning(
-      `WARNING ${dumpPath} is ${isNewer ? 'newer' : 'older'} than the append only files, ${isNewer ? 'but' : 'and'} ` +
-        'is NOT loaded: with appendonly yes they are the data. To restore it, stop the server before it writes a ' +
-        `snapshot over the file, move ${root} away, and start again`,
-    );
-    if (!isNewer) return undefined;
-    // It would look older once the node has written to its files.
-    await noteVerdict(root, dumpPath, 'newer');
-    return { path: dumpPath, fingerprint: fingerprintOf(dumpPath) };
   } catch (error) {
     // A file that cannot be read here must not stop the start.
     ignoreSystemError(error);
-    return undefined;
+  }
+  return false;
+}
+
+/** `place` is the directory of the append-only files, or the single file of Redis before 7.0. */
+export function newerDumpError(dumpPath: string, place: string): PersistenceError {
+  return new PersistenceError(
+    `${dumpPath} is newer than the append only files, which may lack its last writes: ` +
+      `move ${place} away to load the snapshot, or move the snapshot away to load those files`,
+  );
+}
+
+/**
+ * Loads the snapshot and then the append-only files, whose data stays, and resolves with whether both have the same
+ * keys and values. Redis saves after its last write whether its AOF is on or off, so the files' times cannot tell.
+ */
+export async function haveSameData(
+  host: LoadingHost,
+  loadDump: () => Promise<void>,
+  loadLogs: () => Promise<void>,
+): Promise<boolean> {
+  const client = new InternalClient(host.door, { mayDebug: true });
+  const digestAfter = async (load: () => Promise<void>): Promise<string> => {
+    await load();
+    return String(await client.execute(encodeRequest('DEBUG', 'DIGEST')));
+  };
+  // No key may expire between a load and its digest.
+  const endLoading = beginLoading(host);
+  try {
+    const ofDump = await digestAfter(loadDump);
+    await loadInPlace(host, () => Promise.resolve());
+    return ofDump === (await digestAfter(loadLogs));
+  } finally {
+    client.close();
+    endLoading();
   }
 }
 

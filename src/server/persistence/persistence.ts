@@ -35,11 +35,12 @@ import { Backup } from './backup.ts';
 import { carryOut } from './carry-out.ts';
 import { damageBehind, DamagedFiles } from './damaged-files.ts';
 import { DataDirectory } from './data-directory.ts';
+import { coverageField } from './dump-age.ts';
 import { DumpFile } from './dump-file.ts';
 import { writeFirstBases } from './first-bases.ts';
 import { loadThroughDoor } from './foreign-loader.ts';
 import type { Host } from '../host.ts';
-import { reportIgnoredDump } from './ignored-dump.ts';
+import { haveSameData, isDumpNewer, newerDumpError } from './ignored-dump.ts';
 import { LogCompaction } from './log-compaction.ts';
 import { loadInPlace } from './load-in-place.ts';
 import { LoadWatch } from './load-watch.ts';
@@ -93,6 +94,7 @@ export class Persistence {
     this.snapshots = new Snapshots(server);
     this.directory = new DataDirectory(server, this);
     this.saves = new RdbSaves(server, this.snapshots, logger, {
+      fields: () => coverageField(this.isLogging ? this.directory.notedMs : undefined),
       onSaved: (path) => Promise.all([this.isOn && this.directory.noteUse(path), this.directory.noteFiles('snapshot')]),
       replaceLostLogs: () => this.#replaceLostLogs(),
     });
@@ -227,7 +229,6 @@ export class Persistence {
    * is accepted until it has succeeded, which is tried again every second.
    */
   async rebase(): Promise<void> {
-    this.directory.unloaded = undefined;
     await this.#changeFiles(() => this.#rebase());
     if (this.isOn) await this.directory.noteUse(this.#dump.path);
   }
@@ -321,16 +322,16 @@ export class Persistence {
     const { clock } = this.#server;
     const plan = await this.plan();
     const { path } = this.#dump;
+    let newerDump: string | undefined;
     if (path !== undefined && plan.kind !== 'fresh') {
       const logPaths = plan.kind === 'own' ? plan.logs.flatMap(({ paths }) => paths) : plan.paths;
-      const newer = await reportIgnoredDump(this.#logger, path, this.root, logPaths);
-      // redis-server writes its snapshot at a stop, behind append-only files with the same data.
-      if (plan.kind === 'own') this.directory.unloaded = newer;
+      if (await isDumpNewer(this.#logger, path, this.root, logPaths)) newerDump = path;
     }
+    if (newerDump !== undefined && plan.kind === 'own') throw newerDumpError(newerDump, this.root);
     const logThread = this.#logThread.start().catch(this.#server.onFault);
     const startMs = clock.now();
     if (plan.kind === 'own') await this.#loadOwn(plan);
-    else if (plan.kind === 'foreign') await this.#takeOver(plan);
+    else if (plan.kind === 'foreign') await this.#takeOver(plan, newerDump);
     else await this.#beginAnew();
     if (plan.kind !== 'fresh') this.#logger.notice(`DB loaded from append only file: ${((clock.now() - startMs) / 1000).toFixed(3)} seconds`);
     await this.directory.noteUse(plan.kind === 'own' ? undefined : this.#dump.path);
@@ -398,16 +399,28 @@ export class Persistence {
     }
   }
 
-  async #takeOver(plan: ForeignPlan): Promise<void> {
+  async #takeOver(plan: ForeignPlan, newerDump: string | undefined): Promise<void> {
     this.#logger.notice('Taking over the append only files of redis-server');
+    if (newerDump === undefined) {
+      await this.#loadForeign(plan);
+    } else {
+      this.#logger.notice(`${newerDump} is newer than those files, so both are loaded and compared`);
+      const dump = new DumpFile(this.#server, this.#logger, this.watch);
+      const areSame = await haveSameData(this.#server, () => dump.loadWhole(newerDump), () => this.#loadForeign(plan));
+      const place = plan.paths.find((path) => !path.startsWith(`${this.root}/`)) ?? this.root;
+      if (!areSame) throw newerDumpError(newerDump, place);
+    }
+    await this.#beginGeneration(plan.obsolete);
+    this.#logger.notice(`The append only files of redis-server are kept in ${plan.keptIn}`);
+  }
+
+  async #loadForeign(plan: ForeignPlan): Promise<void> {
     const stream = openForeign(diskFiles, plan, new LeftOut(this.#server.config.values['skip-unreadable-keys']));
     try {
       await this.watch.during(plan.paths, () => stream.readBytes, () => loadThroughDoor(this.#server, stream));
     } finally {
       stream.close();
     }
-    await this.#beginGeneration(plan.obsolete);
-    this.#logger.notice(`The append only files of redis-server are kept in ${plan.keptIn}`);
   }
 
   /** The extent that the files in force need to have all writes so far, also when the disk has failed to take them. */

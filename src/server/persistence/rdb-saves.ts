@@ -21,6 +21,8 @@ type Surroundings = Pick<Host, 'config' | 'clock' | 'door' | 'pool' | 'replicati
 
 /** What has to be done for the other files of the directory. */
 export interface OtherFiles {
+  /** Returns auxiliary fields for a snapshot that begins now. */
+  fields(): Readonly<Record<string, string>>;
   onSaved(path: string): Promise<unknown>;
   replaceLostLogs(): Promise<void>;
 }
@@ -259,7 +261,7 @@ export class RdbSaves implements Saves {
     let snapshot: RunningSnapshot | undefined;
     try {
       await replication.beginSnapshot((facts) => {
-        snapshot = this.#snapshots.write(place, { ...facts, aux: { ...facts.aux, ...lastFacts } });
+        snapshot = this.#snapshots.write(place, { ...facts, aux: { ...facts.aux, ...this.#others.fields(), ...lastFacts } });
       });
     } catch (error) {
       // The next save uses the same temporary file.

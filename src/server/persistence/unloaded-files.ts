@@ -1,7 +1,6 @@
 /**
- * Keeps a start from serving the older of dump.rdb and the append-only files, unless `appendonly yes` asks for the
- * latter (ignored-dump.ts). With `appendonly no`, newer append-only files are not loaded instead, since such a start is
- * also how an operator goes back to a snapshot.
+ * Keeps a start from serving a dump.rdb that is older than the append-only files; ignored-dump.ts has the reverse. With
+ * `appendonly no`, those files are not loaded instead, since such a start is also how one goes back to a snapshot.
  *
  * A shutdown closes the append-only files with a last line, after its snapshot. So `tessera.saved` says when both have
  * the same data.

@@ -20,7 +20,7 @@ async function start(dir: string, appendonly: string, save = '') {
   return { server, client, facts, problems };
 }
 
-test('a start refuses a snapshot that is older than the AOF, and tells of a newer one', async () => {
+test('a start refuses a snapshot that is older than the AOF, and the reverse', async () => {
   const dir = makeTempDir('newer');
   const moved = await start(dir, 'yes');
   await moved.client.pipeline([['SET', 'a', 'old'], ['SAVE']]);
@@ -44,13 +44,10 @@ test('a start refuses a snapshot that is older than the AOF, and tells of a newe
 
   // As after a copy that came to the snapshot first.
   utimesSync(join(dir, 'dump.rdb'), 1, 1);
-  await (await start(dir, 'yes')).server.stop();
+  expect(await refusalOf({ dir, config: { appendonly: 'yes' } })).toContain('is newer than the append only files');
+  rmSync(join(dir, 'dump.rdb'));
   const logged = await start(dir, 'yes', '3600 1');
-  expect([await logged.client.call('GET', 'a'), await logged.problems()]).toEqual([
-    'new',
-    ['warning newer-file-not-loaded'],
-  ]);
-  expect(logged.server.log).toMatch(/WARNING .*dump\.rdb is newer than the append only files/);
+  expect([await logged.client.call('GET', 'a'), await logged.problems()]).toEqual(['new', []]);
   await logged.client.call('SET', 'a', 'last');
   await logged.server.stop();
 

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Logger } from '../../../src/base/logger.ts';
 import { noteVerdict, noteWrittenMs } from '../../../src/server/persistence/dump-age.ts';
-import { reportIgnoredDump } from '../../../src/server/persistence/ignored-dump.ts';
+import { isDumpNewer } from '../../../src/server/persistence/ignored-dump.ts';
 import { moveOutdatedLogs, refuseNewerLogs } from '../../../src/server/persistence/unloaded-files.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
 
@@ -45,8 +45,8 @@ class Directory {
     setDay(this.dumpPath, dumpComes === 'first' ? 9 : 11);
   }
 
-  async isDumpNewer(): Promise<boolean> {
-    return (await reportIgnoredDump(this.#logger, this.dumpPath, this.root, this.logs)) !== undefined;
+  isDumpNewer(): Promise<boolean> {
+    return isDumpNewer(this.#logger, this.dumpPath, this.root, this.logs);
   }
 
   async areLogsNewer(): Promise<boolean> {
@@ -79,9 +79,9 @@ describe.each(['first', 'last'])('after a copy in which the snapshot comes %s', 
     expect([await files.isDumpNewer(), files.warnings, await files.areLogsNewer()]).toEqual([false, [], true]);
   });
 
-  test('one that was found newer stays so when the files have been written again', async () => {
+  test('one that rc.5 found newer stays so when the files have been written again', async () => {
     const files = new Directory('tessera', 5);
-    expect(await files.isDumpNewer()).toBe(true);
+    await noteVerdict(files.root, files.dumpPath, 'newer');
     await noteWrittenMs(files.root, secondOf(6) * 1000);
     files.copy(order);
     expect([await files.isDumpNewer(), await files.areLogsNewer()]).toEqual([true, true]);
