@@ -143,6 +143,12 @@ describe.runIf(hasRedis())('with redis-cli', () => {
     await reader.follow(blocksOf('docs/coming-from-redis.md', 'Move in, and back, while clients write')[0]!);
     await reader.run('redis-cli -p 7000 INCR old');
     await reader.waitFor('redis-cli GET old', '"2"');
+    expect(await reader.run('redis-cli INCR old')).toContain('READONLY');
+    await reader.waitFor('redis-cli -p 7000 INFO replication', 'state=online');
+    await reader.run('redis-cli -p 7000 FAILOVER');
+    await reader.waitFor('redis-cli INFO replication', 'role:master');
+    expect(await reader.run('redis-cli INCR old')).toContain('3');
+    expect(await reader.run('redis-cli -p 7000 INFO stats')).toContain('sync_full:0');
     await redis.kill();
   });
 
