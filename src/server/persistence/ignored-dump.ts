@@ -6,11 +6,7 @@ import { statSync } from 'node:fs';
 import { ignoreSystemError } from '../../base/durable-file.ts';
 import type { Logger } from '../../base/logger.ts';
 import { PersistenceError } from '../../persistence/persistence-error.ts';
-import { encodeRequest } from '../../protocol/encode-request.ts';
-import { InternalClient } from '../doors/internal-client.ts';
 import { dumpTimes, notedVerdict, notedWrittenMs, noteVerdict } from './dump-age.ts';
-import { beginLoading, type LoadingHost } from './foreign-loader.ts';
-import { loadInPlace } from './load-in-place.ts';
 
 /**
  * Resolves with whether the snapshot was written after the append-only files, `logPaths` in `root`, and so has to be
@@ -58,32 +54,6 @@ export function newerDumpError(dumpPath: string, place: string): PersistenceErro
     `${dumpPath} is newer than the append only files, which may lack its last writes: ` +
       `move ${place} away to load the snapshot, or move the snapshot away to load those files`,
   );
-}
-
-/**
- * Loads the snapshot and then the append-only files, whose data stays, and resolves with whether both have the same
- * keys and values. Redis saves after its last write whether its AOF is on or off, so the files' times cannot tell.
- */
-export async function haveSameData(
-  host: LoadingHost,
-  loadDump: () => Promise<void>,
-  loadLogs: () => Promise<void>,
-): Promise<boolean> {
-  const client = new InternalClient(host.door, { mayDebug: true });
-  const digestAfter = async (load: () => Promise<void>): Promise<string> => {
-    await load();
-    return String(await client.execute(encodeRequest('DEBUG', 'DIGEST')));
-  };
-  // No key may expire between a load and its digest.
-  const endLoading = beginLoading(host);
-  try {
-    const ofDump = await digestAfter(loadDump);
-    await loadInPlace(host, () => Promise.resolve());
-    return ofDump === (await digestAfter(loadLogs));
-  } finally {
-    client.close();
-    endLoading();
-  }
 }
 
 /**

@@ -28,8 +28,7 @@ import { raiseFormat } from '../../persistence/layout.ts';
 import { type Extent, LogLengths, measureLogs } from '../../persistence/log-lengths.ts';
 import { PersistenceError } from '../../persistence/persistence-error.ts';
 import { type ForeignPlan, type OwnPlan, planRecovery, type RecoveryPlan } from '../../persistence/recovery-plan.ts';
-import { LeftOut } from '../../persistence/rdb/left-out.ts';
-import { keepsCount, openForeign, repairLog } from '../../persistence/recovery.ts';
+import { keepsCount, repairLog } from '../../persistence/recovery.ts';
 import type { OrderAnswer, ShardOrder } from '../../shard/shard-orders.ts';
 import { Backup } from './backup.ts';
 import { carryOut } from './carry-out.ts';
@@ -38,9 +37,9 @@ import { DataDirectory } from './data-directory.ts';
 import { coverageField } from './dump-age.ts';
 import { DumpFile } from './dump-file.ts';
 import { writeFirstBases } from './first-bases.ts';
-import { loadThroughDoor } from './foreign-loader.ts';
+import { loadForeignLogs } from './foreign-logs.ts';
 import type { Host } from '../host.ts';
-import { haveSameData, isDumpNewer, newerDumpError } from './ignored-dump.ts';
+import { isDumpNewer, newerDumpError } from './ignored-dump.ts';
 import { LogCompaction } from './log-compaction.ts';
 import { loadInPlace } from './load-in-place.ts';
 import { LoadWatch } from './load-watch.ts';
@@ -401,26 +400,9 @@ export class Persistence {
 
   async #takeOver(plan: ForeignPlan, newerDump: string | undefined): Promise<void> {
     this.#logger.notice('Taking over the append only files of redis-server');
-    if (newerDump === undefined) {
-      await this.#loadForeign(plan);
-    } else {
-      this.#logger.notice(`${newerDump} is newer than those files, so both are loaded and compared`);
-      const dump = new DumpFile(this.#server, this.#logger, this.watch);
-      const areSame = await haveSameData(this.#server, () => dump.loadWhole(newerDump), () => this.#loadForeign(plan));
-      const place = plan.paths.find((path) => !path.startsWith(`${this.root}/`)) ?? this.root;
-      if (!areSame) throw newerDumpError(newerDump, place);
-    }
+    await loadForeignLogs(this.#server, plan, newerDump);
     await this.#beginGeneration(plan.obsolete);
     this.#logger.notice(`The append only files of redis-server are kept in ${plan.keptIn}`);
-  }
-
-  async #loadForeign(plan: ForeignPlan): Promise<void> {
-    const stream = openForeign(diskFiles, plan, new LeftOut(this.#server.config.values['skip-unreadable-keys']));
-    try {
-      await this.watch.during(plan.paths, () => stream.readBytes, () => loadThroughDoor(this.#server, stream));
-    } finally {
-      stream.close();
-    }
   }
 
   /** The extent that the files in force need to have all writes so far, also when the disk has failed to take them. */

@@ -49,10 +49,18 @@ test('a crash between a snapshot and its note stops no start', async () => {
 test('the AOF of a Redis is taken over beside a later snapshot only if both have the same data', async () => {
   const dir = makeTempDir('foreign');
   const { server, client } = await start(dir, 'no');
-  await client.pipeline([['DEBUG', 'SET-ACTIVE-EXPIRE', 0], ['SET', 'a', 'new'], ['SET', 'brief', 1, 'PX', 1], ['SAVE']]);
+  await client.pipeline([
+    ['DEBUG', 'SET-ACTIVE-EXPIRE', 0],
+    ['SET', 'a', 'new'],
+    ['SET', 'brief', 1, 'PX', 1],
+    ['SAVE'],
+  ]);
   await server.kill();
   const writeAof = (value: string): void => {
-    const commands = [['SET', 'a', value], ['SET', 'brief', 1, 'PXAT', 1000]];
+    const commands = [
+      ['SET', 'a', value],
+      ['SET', 'brief', 1, 'PXAT', 1000],
+    ];
     writeFileSync(join(dir, 'appendonly.aof'), Buffer.concat(commands.map(encodeCommand)));
     utimesSync(join(dir, 'appendonly.aof'), 1_700_000_000, 1_700_000_000);
   };
