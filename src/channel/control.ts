@@ -24,6 +24,7 @@ import { DoorFigures } from './door-figures.ts';
 import { HotKeys, hotKeyUsers } from './hot-keys.ts';
 import { KeyAccesses } from './key-accesses.ts';
 import { Layout } from './layout.ts';
+import { LeftoverSlots } from './leftover-slots.ts';
 import { readAfterAtomic } from './memory-order.ts';
 import { MemoryReports } from './memory-reports.ts';
 import { ReportQueue } from './report-queue.ts';
@@ -35,6 +36,7 @@ import { Sequence } from './sequence.ts';
 import { ShardLocks } from './shard-locks.ts';
 import { SharedValue } from './shared-value.ts';
 import { TrackedKeys } from './tracked-keys.ts';
+import { WaitingMoves } from './waiting-moves.ts';
 
 export const Setting = {
   /** The value of maxmemory in bytes; 0 for no limit. */
@@ -143,8 +145,8 @@ export const Setting = {
   scriptsStayInSlot: 43,
   /** The three numbers that all clocks share (base/clock.ts). */
   clock: 56,
-  /** The number of locks on keys that the door holds (door/key-locks.ts). */
-  keyLocks: 39,
+  /** 1 if a transaction that has the door to itself has made a key ready for which a client waits. */
+  hasUnservedWaiters: 39,
   /** 1 while a transaction has the door to itself. Clients that wait for its keys are served when it is over. */
   loneTransaction: 37,
   /** The time by which the cluster bus has to have ticked again; 0 outside a cluster. Doors take up no command after it. */
@@ -225,6 +227,8 @@ export class Control {
   readonly leftoverSlots: Uint8Array;
   /** Holds 1 for each slot whose keys its shard is to delete (shard/slot-drop.ts). */
   readonly droppedSlots: Uint8Array;
+  /** Holds 1 for each slot in which a key or all writes are locked (door/key-locks.ts). */
+  readonly lockedSlots: Uint8Array;
   /** Holds a SlotClaim for each slot. */
   readonly slotClaims: Uint8Array;
   /** Holds a SlotAccess for each slot. */
@@ -244,6 +248,8 @@ export class Control {
    * that has gone.
    */
   readonly claims: Int32Array;
+  readonly waitingMoves: WaitingMoves;
+  readonly leftoverWrites: LeftoverSlots;
   /** Holds at a client's position the nanoseconds that it took to serve it, after it had waited for keys. */
   readonly servingNs: Int32Array;
   /** Holds at a client's position the number of values that are being read from disk for it (door/prefetch.ts). */
@@ -302,6 +308,7 @@ export class Control {
     this.slotMarks = layout.bytes(SLOT_COUNT);
     this.leftoverSlots = layout.bytes(SLOT_COUNT);
     this.droppedSlots = layout.bytes(SLOT_COUNT);
+    this.lockedSlots = layout.bytes(SLOT_COUNT);
     this.slotClaims = layout.bytes(SLOT_COUNT);
     this.slotAccess = layout.bytes(SLOT_COUNT);
     this.brokenWatches = layout.bytes(clientCountMax);
@@ -312,6 +319,8 @@ export class Control {
     this.texts = new SharedValue(layout, textsBytes, {});
     this.audience = new Audience(layout);
     this.claims = layout.words(clientCountMax);
+    this.waitingMoves = new WaitingMoves(layout, shardCount);
+    this.leftoverWrites = new LeftoverSlots(layout);
     this.flushAllCount = layout.words(1);
     this.servingNs = layout.words(clientCountMax);
     this.pendingReads = layout.words(clientCountMax);

@@ -6,9 +6,12 @@ export class Agenda {
   readonly #sessions: Session[] = [];
   /** Makes sure that a turn comes. */
   readonly plan: () => void;
+  readonly #afterWork: () => void;
 
-  constructor(plan: () => void) {
+  /** `afterWork` is called when the door has come to all clients, and may add further ones. */
+  constructor(plan: () => void, afterWork: () => void) {
     this.plan = plan;
+    this.#afterWork = afterWork;
   }
 
   /** Has this turn come to the client. */
@@ -26,11 +29,14 @@ export class Agenda {
 
   /** Comes to each client, also to those that are added meanwhile. */
   work(goOn: (session: Session) => void): void {
-    for (let i = 0; i < this.#sessions.length; i++) {
-      const session = this.#sessions[i]!;
-      session.isTouched = false;
-      goOn(session);
-    }
-    empty(this.#sessions);
+    do {
+      for (let i = 0; i < this.#sessions.length; i++) {
+        const session = this.#sessions[i]!;
+        session.isTouched = false;
+        goOn(session);
+      }
+      empty(this.#sessions);
+      this.#afterWork();
+    } while (this.#sessions.length > 0);
   }
 }

@@ -17,6 +17,7 @@ import { ClientDefects } from './client-defects.ts';
 import { ClientPause } from './client-pause.ts';
 import { KeyWaits } from './clients/key-waits.ts';
 import { invalidateBeforeClose } from './clients/last-invalidation.ts';
+import { Leftovers } from './clients/leftovers.ts';
 import type { ConnectionEvents, Session, StandInLink } from './clients/session.ts';
 import { Sessions } from './clients/sessions.ts';
 import { Wait } from './clients/wait.ts';
@@ -89,7 +90,8 @@ export class Door {
   readonly #defects: ClientDefects;
   readonly #dispatcher: Dispatcher;
   readonly #router: Router;
-  readonly #agenda = new Agenda(() => this.planTurn());
+  readonly #agenda = new Agenda(() => this.planTurn(), () => this.#leftovers.look());
+  readonly #leftovers: Leftovers;
   readonly #turn: Turn;
 
   constructor(given: DoorParts) {
@@ -113,7 +115,7 @@ export class Door {
     const events: ConnectionEvents = {
       bytes: (session, bytes, start, end) => turn.read(session, bytes, start, end),
       writable: (session) => { if (!session.connection.isClosed) this.resume(session); },
-      end: (session) => attempt(session, (ended) => turn.end(ended)),
+      end: (session) => attempt(session, (ended) => this.#noteEnd(ended)),
       close: (session) => this.#forget(session, true),
     };
     const send = new Send(links, scripts);
@@ -123,7 +125,7 @@ export class Door {
       send.barrier();
       onStricter();
     });
-    const locks = this.locks = new KeyLocks(told, () => {
+    const locks = this.locks = new KeyLocks(main === undefined ? control.lockedSlots : undefined, () => {
       this.#turn.putRepliesFirst();
       whenOver(Wait.locks)();
     }, onStricter);
@@ -141,6 +143,7 @@ export class Door {
       close: (session) => this.closeNow(session),
       onDefect: (session, error) => defects.ofReply(session, error),
     };
+    this.#leftovers = new Leftovers(common);
     const throttle = this.throttle = new Throttle(common);
     const monitors = this.monitors = new Monitors(common);
     const router = this.#router = new Router(common, monitors);
@@ -155,6 +158,7 @@ export class Door {
     const rollCall = this.rollCall = new RollCall(common, given);
     const judge = this.judge = new Judge({
       shardCount, locks, pause, scripts, settings: control.settings, refusals: this.refusals, services, alone, rollCall,
+      control,
     });
     const checks = new Checks({ clock, control, links, services, judge, monitors, throttle, wire: given.wire });
     const keyWaits = this.keyWaits = new KeyWaits({ ...common, checks, judge, router, patience: local.patience });
@@ -381,6 +385,7 @@ export class Door {
 
   #endTransaction(session: Session, isLeft: boolean): void {
     try {
+      this.keyWaits.serveAfterTransaction(session);
       this.services.main?.endAlone(session);
       if (isLeft) this.#forget(session);
       else this.resume(session);
@@ -393,6 +398,11 @@ export class Door {
     }
   }
 
+  #noteEnd(session: Session): void {
+    this.#turn.end(session);
+    this.#leftovers.add(session);
+  }
+
   /** What has been read of a client whose connection has just closed is executed first, as in Redis. */
   #forget(session: Session, hasJustClosed = false): void {
     const hasCommands = session.connection.input.length > 0 || session.wait.held !== undefined;
@@ -401,7 +411,7 @@ export class Door {
       this.#defects.attempt(session, () => {
         session.replies.discard();
         this.sessions.noteGone(session);
-        this.#turn.end(session);
+        this.#noteEnd(session);
       });
       return;
     }
@@ -423,6 +433,6 @@ export class Door {
     // Shards may still name the client's position, so it is never another's.
     if (this.#defects.hasMet(session)) session.replies.owed = Infinity;
     this.#defects.takeAll(session, () => this.sessions.forget(session));
-    if (this.sessions.departures.hasWatchers) this.planTurn();
+    if (this.sessions.departures.hasWatchers || session.wait.leftoverSlots !== undefined) this.planTurn();
   }
 }

@@ -6,7 +6,6 @@
  * before anything that its holder sends. Keys are locked in all databases. The node's own clients heed no locks.
  */
 import { keySlot } from '../base/crc16.ts';
-import { type Control, Setting } from '../channel/control.ts';
 import { mayWrite } from '../commands/table/command.ts';
 import { latin1 } from '../protocol/ascii.ts';
 import type { Session } from './clients/session.ts';
@@ -21,18 +20,20 @@ export class KeyLocks {
   /** The number of locks that are held. While it is 0, nothing needs to be asked. */
   held = 0;
   locks: readonly KeyLock[] = [];
+  /** The slots in which a key or all writes are locked. */
+  slots: readonly number[] = [];
   #names = new Set<string>();
   #slotsOfKeys = new Set<number>();
   #slotsOfWrites = new Set<number>();
-  readonly #settings: Float64Array;
+  readonly #lockedSlots: Uint8Array | undefined;
   readonly #onRelease: () => void;
   readonly #onLock: () => void;
   readonly #waiters: (() => void)[] = [];
 
-  /** `onRelease` lets the clients go on whose commands waited. */
-  constructor({ settings }: Pick<Control, 'settings'>, onRelease: () => void, onLock: () => void = () => {}) {
+  /** Shards read `lockedSlots`, which only one door writes. `onRelease` lets the clients go on whose commands waited. */
+  constructor(lockedSlots: Uint8Array | undefined, onRelease: () => void, onLock: () => void = () => {}) {
     this.#onLock = onLock;
-    this.#settings = settings;
+    this.#lockedSlots = lockedSlots;
     this.#onRelease = onRelease;
   }
 
@@ -48,14 +49,19 @@ export class KeyLocks {
     return this.#add({ names: [], slots });
   }
 
-  /** Puts these locks in the place of all. While there are any, shards leave those clients to the door that wait to write to further keys. */
+  /** Puts these locks in the place of all. Shards serve no waiting client that writes to a locked slot. */
   set(locks: readonly KeyLock[]): void {
     const names = locks.flatMap((lock) => lock.names);
     this.locks = locks;
-    this.#settings[Setting.keyLocks] = this.held = locks.length;
+    this.held = locks.length;
     this.#names = new Set(names);
     this.#slotsOfKeys = new Set(names.map((name) => keySlot(Buffer.from(name, 'latin1'), 0, name.length)));
     this.#slotsOfWrites = new Set(locks.flatMap(({ slots }) => slots));
+    const slots = this.#slotsOfKeys.union(this.#slotsOfWrites);
+    if (this.#lockedSlots !== undefined) {
+      for (const slot of [...this.slots, ...slots]) Atomics.store(this.#lockedSlots, slot, Number(slots.has(slot)));
+    }
+    this.slots = [...slots];
   }
 
   /** Whether a command with these CommandFlag bits, which may write any key, has to wait. */

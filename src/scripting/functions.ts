@@ -4,6 +4,7 @@
  * whose variables may change is called by the first shard's worker alone, so there is one set of them.
  */
 import { ArgumentCache } from '../channel/argument-cache.ts';
+import { Setting } from '../channel/control.ts';
 import type { FunctionStore, StoredFunction, StoredLibrary } from '../channel/function-store.ts';
 import { ScriptKind } from '../channel/script-store.ts';
 import type { Call } from '../commands/call/call.ts';
@@ -62,7 +63,8 @@ export class Functions implements FunctionRunner {
     if (keyCount > call.argc - firstKeyArgument) return call.fail(tooManyKeys);
     if (keyCount < 0) return call.fail(negativeKeys);
     // The door has sent the call here for the library that another client has replaced since.
-    if (runnable.library.keepsState && this.#parts.leavesStateToOther()) return call.fail(errors.libraryReplaced);
+    const lacksState = runnable.library.keepsState && this.#parts.leavesStateToOther();
+    if (lacksState || (!runnable.usesOnlyGivenKeys && lacksShards(call))) return call.fail(errors.libraryReplaced);
     return this.#executor.run(call, runnable, keyCount, isReadOnly);
   }
 
@@ -236,4 +238,10 @@ function attempt<Result>(make: () => Result, refusalOf: (thrown: unknown) => str
 
 function refuse(text: string): never {
   throw new ScriptRefusal(text);
+}
+
+/** Whether a function that uses undeclared keys would have got more shards. In a moving slot it gets only its own. */
+function lacksShards({ participants, shardCount, presencePolicy, control }: Call): boolean {
+  const isSlotMoving = (presencePolicy & 0xff) !== 0;
+  return participants.length < shardCount && !isSlotMoving && control.settings[Setting.scriptsStayInSlot] !== 1;
 }

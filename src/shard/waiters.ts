@@ -5,8 +5,9 @@
  * its answer is kept until the part in hand has been answered.
  *
  * A client is served once, though it may wait for keys of several shards: whoever serves it has to claim it first, and
- * wait-order.ts lets the earliest write do so. One whose command also writes to a key of a shard that is not held, or to keys
- * that are locked, is left to the door, which sends for both shards; until then nobody behind it is served.
+ * wait-order.ts lets the earliest write do so. A client that waits to move an element also needs its target's shard, which
+ * doors add to the write (door/judge/write-order.ts). If it began to wait while the write was already on its way, it is
+ * left to its door, which sends for both shards. Until then nobody behind it is served.
  */
 import { waiterKeptBytes } from '../base/capacities.ts';
 import type { Clock } from '../base/clock.ts';
@@ -132,13 +133,22 @@ export class Waiters implements KeyWaits {
     const { connection } = this.#call;
     const claim = this.#control.claims[connection]!;
     for (const { waits } of this.#call.heldKeyspaces()) waits.settle(connection, (waited) => waited !== claim);
+    const { settings, shardCount } = this.#control;
+    if (settings[Setting.hasUnservedWaiters] === 0 || this.#call.participants.length < shardCount) return;
+    // A worker that held only one shard may have taken a line out of the queue, and left its move to the door.
+    settings[Setting.hasUnservedWaiters] = 0;
+    for (const { waits } of this.#call.heldKeyspaces()) if (waits.count > 0) waits.markAllReady();
   }
 
   /** Serves all for whom something is ready in the shards held. To be called after each command while clients wait. */
   serve(): void {
     this.#state = State.never;
-    if (this.#control.settings[Setting.loneTransaction] === 1) return;
+    const { settings } = this.#control;
     const keyspaces = this.#call.heldKeyspaces();
+    if (settings[Setting.loneTransaction] === 1) {
+      if (findReady(keyspaces) !== undefined) settings[Setting.hasUnservedWaiters] = 1;
+      return;
+    }
     let hasServed = false;
     for (let ready = findReady(keyspaces); ready !== undefined; ready = findReady(keyspaces)) {
       // Time stands still in a transaction or script. A key that has expired meanwhile is not handed out.
@@ -220,10 +230,10 @@ export class Waiters implements KeyWaits {
     return Atomics.load(this.#control.claims, waits.word(wait, WaitWord.client)) !== waits.word(wait, WaitWord.claim);
   }
 
-  /** Whether the shard of `target` is held, and nobody has locked its key. */
+  /** Whether the shard of `target` is held, and nothing of that slot is locked. */
   #isHeld(target: number): boolean {
     const { participants, shardCount } = this.#call;
-    return target === -1 || (participants.includes(target % shardCount) && this.#control.settings[Setting.keyLocks] === 0);
+    return target === -1 || (participants.includes(target % shardCount) && this.#control.lockedSlots[target] === 0);
   }
 
   #callDoor(waits: Waits, wait: number): void {

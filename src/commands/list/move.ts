@@ -68,7 +68,7 @@ export const blmove = shardRow('blmove', {
   since: '6.2.0', summary: 'Takes an element from an end of a list, waiting for one if need be, and adds it at an end of another.',
   syntax: 'BLMOVE source destination <LEFT | RIGHT> <LEFT | RIGHT> timeout',
   movesValue: true, extent: Extent.end,
-  mayWait: always,
+  mayWait: always, waitsToMove: true,
   execute: (call) => moveBetweenSides(call, 5),
 });
 
@@ -84,7 +84,7 @@ export const brpoplpush = shardRow('brpoplpush', {
   since: '2.2.0', summary: 'Takes the last element of a list, waiting for one if need be, and adds it at the head of another.',
   syntax: 'BRPOPLPUSH source destination timeout',
   movesValue: true, extent: Extent.end,
-  mayWait: always,
+  mayWait: always, waitsToMove: true,
   execute: (call) => moveUp(call, 3),
 });
 
@@ -101,7 +101,7 @@ export const blmovem = shardRow('blmovem', {
   since: '8.10.0', summary: 'Takes elements from an end of a list, waiting for them if need be, and adds them at an end of another.',
   syntax: 'BLMOVEM source destination <LEFT | RIGHT> <LEFT | RIGHT> timeout [<COUNT count | EXACTLY exactly> <OBO | BULK>]',
   complexity: 'O(N) with N elements moved',
-  mayWait: always,
+  mayWait: always, waitsToMove: true,
   execute: (call) => moveAmount(call, 5),
 });
 

@@ -57,6 +57,7 @@ export const bzmove = shardRow('bzmove', {
   syntax: 'BZMOVE source destination <MIN | MAX> timeout [COUNT count]',
   complexity: 'O(K*(log(N)+log(M))) with K moved members, N members of the source and M of the destination',
   mayWait: () => true,
+  waitsToMove: true,
   execute(call) {
     const end = ends.at(call, 3);
     if (end === undefined) return call.fail(errors.syntax);

@@ -66,6 +66,8 @@ export interface ShardCommand extends RowBase {
   readonly carriesCommands?: true;
   /** Whether this call may have its client wait for its keys (call/key-waits.ts). */
   readonly mayWait?: (request: RequestArguments & Arguments) => boolean;
+  /** Whether a client that waits for key argument 1 then writes to key argument 2. */
+  readonly waitsToMove?: true;
   /** Returns the command that answers a client whose wait is over. Without it the answer is nil. */
   readonly afterTimeout?: (words: readonly string[]) => string[];
   /** Whether the command may take so long that others have to be served in between (shard/long-runs.ts, call/long-tasks.ts). */

@@ -7,8 +7,9 @@
  */
 import { waitKeptBytes } from '../../base/capacities.ts';
 import { callAt } from '../../base/clock.ts';
+import { keySlot } from '../../base/crc16.ts';
 import type { BlockedReply } from '../../channel/blocked-reply.ts';
-import { claimOf, releasedClaim } from '../../channel/control.ts';
+import { claimOf, releasedClaim, Setting } from '../../channel/control.ts';
 import type { ShardCommand } from '../../commands/table/command.ts';
 import { flagsOf, rows } from '../../commands/table/table.ts';
 import { latin1 } from '../../protocol/ascii.ts';
@@ -24,6 +25,8 @@ import type { KeyWait } from './key-wait.ts';
 import type { Session } from './session.ts';
 import type { Patience } from './patience.ts';
 import { Wait } from './wait.ts';
+
+const waitsToMove = Uint8Array.from(rows, (row) => Number('waitsToMove' in row));
 
 /** What shards are to be told about a client's wait. */
 interface Errand {
@@ -76,7 +79,17 @@ export class KeyWaits {
     const { wait } = session;
     const copy = wait.lastBlocking?.equals(request) === true ? wait.lastBlocking : request.copy();
     if (copy.next <= waitKeptBytes) wait.lastBlocking = copy;
-    wait.keys = { run, request: copy, shards: shards.slice(), isSilent, untilMs: 0, decision: undefined, isLeft: false, isOver: false };
+    const own = waitsToMove[copy.id] === 1 ? this.#noteMove(session, copy) : shards.slice();
+    wait.keys = { run, request: copy, shards: own, isSilent, untilMs: 0, decision: undefined, isLeft: false, isOver: false };
+  }
+
+  /** Tells all doors of a move. Returns the shards of its two keys, without those that it has had for other clients. */
+  #noteMove({ index }: Session, request: Request): number[] {
+    const { waitingMoves, shardCount } = this.#parts.control;
+    const source = keySlot(request.bytes, request.offset(1), request.length(1));
+    const target = keySlot(request.bytes, request.offset(2), request.length(2));
+    waitingMoves.add(index, source, target);
+    return (source - target) % shardCount === 0 ? [source % shardCount] : [source % shardCount, target % shardCount];
   }
 
   /** Takes what a shard says when it blocks a client. */
@@ -114,7 +127,9 @@ export class KeyWaits {
     const { control, services } = this.#parts;
     const hasWaited = session.wait.reason === Wait.keys;
     if (hasWaited) services.onWaitEnd(session, keyWait.request, control.servingNs[session.index]!);
-    const isReleased = !hasWaited || Atomics.load(control.claims, session.index) === releasedClaim;
+    // A move waits only in the shard that has served it.
+    const isReleased = !hasWaited || waitsToMove[keyWait.request.id] === 1 ||
+      Atomics.load(control.claims, session.index) === releasedClaim;
     this.#end(session, keyWait, keyWait.shards.length > 1 && !isReleased);
   }
 
@@ -220,6 +235,7 @@ export class KeyWaits {
     // The shards forget the client's waits together with its watches.
     session.watchShards(keyWait.shards);
     keyWait.isOver = this.#claim(session, keyWait);
+    this.#parts.control.waitingMoves.remove(session.index);
     if (keyWait.isOver && session.wait.reason === Wait.keys) session.replies.owed--;
   }
 
@@ -230,10 +246,20 @@ export class KeyWaits {
     if (!isLeft) this.#addErrand({ session, shards, isCall: true });
   }
 
+  /** Has those served whose keys a transaction has made ready while it had the node to itself, before any other command. */
+  serveAfterTransaction(session: Session): void {
+    const { control, router } = this.#parts;
+    if (control.settings[Setting.hasUnservedWaiters] === 1) router.settleWaits(session, this.#allShards(), true);
+  }
+
+  #allShards(): number[] {
+    return Array.from({ length: this.#parts.control.shardCount }, (_, shard) => shard);
+  }
+
   /** Makes all shards look for clients that can be served. */
   lookEverywhere(): void {
     const [session] = this.#parts.waiting.for(Wait.keys);
-    if (session !== undefined) this.#addErrand({ session, shards: Array.from({ length: this.#parts.control.shardCount }, (_, shard) => shard), isCall: false });
+    if (session !== undefined) this.#addErrand({ session, shards: this.#allShards(), isCall: false });
   }
 
   get hasErrands(): boolean {
@@ -271,6 +297,7 @@ export class KeyWaits {
     decision?.resolve();
     this.#parts.waiting.end(session);
     session.wait.keys = undefined;
+    this.#parts.control.waitingMoves.remove(session.index);
     if (isKnown) this.#addErrand({ session, shards, isCall: false });
   }
 

@@ -33,6 +33,8 @@ export class WaitState {
   isAlone = false;
   /** Whether the client has stopped sending while it was kept waiting. It has probably gone, so no blocking command takes anything for it. */
   isAbandoned = false;
+  /** The slots for which other clients' writes wait behind those of this one, which has disconnected (leftovers.ts). */
+  leftoverSlots: ReadonlySet<number> | undefined;
 
   /** Whether the client's command waits for others, which CLIENT LIST and INFO call blocked. */
   get isBlocked(): boolean {

@@ -28,6 +28,7 @@ import { Home, type Transaction } from '../transactions/transaction.ts';
 import { KeyJudge, type KeyJudgeParts } from './key-judge.ts';
 import { goesToShard, spansNodes, StepKind, stepKindOf } from './main-commands.ts';
 import { Outcome, Verdict } from './outcome.ts';
+import { WriteOrder, type WriteOrderParts } from './write-order.ts';
 
 /** Holds 1 for each command that a client of RESP2 may send while it is subscribed to something. */
 const mayFollowSubscription = Uint8Array.from(rows, (row) => ('inSubscription' in row ? 1 : 0));
@@ -45,7 +46,7 @@ const opensLink = Uint8Array.from(fullNames, (name) => Number(['auth', 'group|te
 const openingCountMax = 4;
 const loginId = fullNames.indexOf('auth');
 
-export interface JudgeParts extends KeyJudgeParts {
+export interface JudgeParts extends KeyJudgeParts, WriteOrderParts {
   /** Has the client whose transaction has the node to itself, or may begin to. */
   readonly alone: { readonly session: Session | undefined; readonly granted: Session | undefined };
   readonly rollCall: Record<'holds' | 'letsPass', (session: Session, request: Request) => boolean>;
@@ -71,6 +72,7 @@ export class Judge {
   readonly #refusals: Refusals;
   readonly #alone: JudgeParts['alone'];
   readonly #rollCall: JudgeParts['rollCall'];
+  readonly #writeOrder: WriteOrder;
 
   constructor(parts: JudgeParts) {
     this.keys = new KeyJudge(this.verdict, parts);
@@ -79,6 +81,7 @@ export class Judge {
     this.#refusals = parts.refusals;
     this.#alone = parts.alone;
     this.#rollCall = parts.rollCall;
+    this.#writeOrder = new WriteOrder(this.verdict, parts);
   }
 
   /** Whether the door's state may hold up, refuse or forward commands. */
@@ -110,7 +113,8 @@ export class Judge {
     // What a subscriber publishes to itself comes before the reply to its next command.
     if (isMessage && (!session.isOrdinary || !this.#rollCall.letsPass(session, request))) return Outcome.none;
     if (!isPlain && (this.isOverdue || this.#ofDoor(session, request) !== Outcome.none)) return Outcome.none;
-    const outcome = isMessage ? this.#ofPlace(session, request) : this.#ofKeys(session, request, isPlain);
+    let outcome = isMessage ? this.#ofPlace(session, request) : this.#ofKeys(session, request, isPlain);
+    if (!isQueued && !isMessage) outcome = this.#writeOrder.judge(session, request, outcome);
     return outcome <= Outcome.shards ? outcome : Outcome.none;
   }
 
@@ -133,7 +137,8 @@ export class Judge {
   /** Judges a transaction as a whole, as `exec` carries it. */
   ofTransaction(session: Session, transaction: Transaction, exec: ExecRequest): Outcome {
     const refusal = this.#refusals.now(session.who, exec.flags) || this.#refusalByNewRules(session, transaction);
-    return refusal === '' ? this.keys.ofTransaction(session, transaction, exec) : this.verdict.refuseForNow(execId, errors.execRejected(refusal));
+    if (refusal !== '') return this.verdict.refuseForNow(execId, errors.execRejected(refusal));
+    return this.#writeOrder.judge(session, exec.request, this.keys.ofTransaction(session, transaction, exec));
   }
 
   /** Judges a command that is to be queued if its keys are here. */
@@ -277,7 +282,8 @@ export class Judge {
       if (goesToShard[id] === 1 && !this.#refusals.isLoading) return this.#ofMessage(session, request);
       return this.keys.ofPause(session, request) || Outcome.door;
     }
-    return id === execId ? this.#ofExec(session) : this.#ofKeys(session, request, false);
+    if (id === execId) return this.#ofExec(session);
+    return this.#writeOrder.judge(session, request, this.#ofKeys(session, request, false));
   }
 
   #ofKeys(session: Session, request: Request, isPlain: boolean): Outcome {

@@ -15,8 +15,9 @@ import { seed } from '../../unit/base/seed.ts';
 
 const crowd = gatherCrowd(3);
 const keys = ['a', 'b', 'c', 'd', 'e'];
+const reads = keys.map((key) => ['LRANGE', key, 0, -1]);
 const steps = 500;
-/** The number under which `answers` has the reply to the client that pushes. */
+/** The number under which `answers` has the reply to the client that unblocks another. */
 const observer = -1;
 
 interface Wish {
@@ -105,13 +106,16 @@ test('clients are served as in a model', async () => {
     } else {
       const [key, toLeft] = [pick(keys), random.below(2) === 0];
       const elements = Array.from({ length: 1 + random.below(3) }, () => `element ${made++}`);
-      model.answers.set(observer, model.lists.get(key)!.length + elements.length);
+      const pushedLength = model.lists.get(key)!.length + elements.length;
       model.push(key, elements, toLeft);
-      main.write(encodeCommand([toLeft ? 'LPUSH' : 'RPUSH', key, ...elements]));
+      // The reads are in the pipeline of the push, so all whom it can serve have been served before them.
+      const [length, ...lists] = await main.pipeline([[toLeft ? 'LPUSH' : 'RPUSH', key, ...elements], ...reads]);
+      const isAlike = isDeepStrictEqual([length, lists], [pushedLength, [...model.lists.values()]]);
+      if (!isAlike) throw new Error(`${what}: ${JSON.stringify([length, lists])} behind the push`);
     }
     const told = await Promise.all(Array.from(model.answers.keys(), async (client) => [client, decodeReply(await (workers[client] ?? main).readReply() as Buffer)] as const));
     if (!isDeepStrictEqual(new Map(told), model.answers)) throw new Error(`${what}: ${JSON.stringify(told)} instead of ${JSON.stringify([...model.answers])}`);
     await until(`those wait who should (${what})`, async () => String(await main.call('INFO', 'clients')).includes(`blocked_clients:${model.wishes.length}\r`));
   }
-  expect(await main.pipeline(keys.map((key) => ['LRANGE', key, 0, -1]))).toEqual([...model.lists.values()]);
+  expect(await main.pipeline(reads)).toEqual([...model.lists.values()]);
 });

@@ -116,6 +116,24 @@ describe.each([
     expect(await client.pipeline([['FUNCTION', 'LOAD', 'REPLACE', withOtherKeys], ...upTo(8).map(ticket)])).toEqual(['tickets', ...upTo(8)]);
   });
 
+  test('a call during a replacement by code that needs further keys is executed whole, or not at all', async () => {
+    await client.call('FUNCTION', 'LOAD', 'REPLACE', withoutState);
+    const digest = String(await client.call('SCRIPT', 'LOAD', "while true do redis.call('EXISTS', KEYS[1]) end"));
+    const counters = keys.map((key) => ['GET', key]);
+    for (const key of keys) await client.call('SET', key, 0);
+    // The replacement and the call are both routed while the script keeps them from being executed.
+    const held = clients[1]!.callRaw('EVALSHA', digest, 1, keys[0]!);
+    const isQueued = (name: string) => async () => String(await client.call('CLIENT', 'LIST')).includes(`cmd=${name} `);
+    await until('the script runs', isQueued('evalsha'));
+    const replaced = clients[2]!.call('FUNCTION', 'LOAD', 'REPLACE', withOtherKeys);
+    await until('the replacement waits', isQueued('function|load'));
+    const called = clients[3]!.call(...ticket(0));
+    await until('the call waits', isQueued('fcall'));
+    await until('the script is killed', async () => await client.call('SCRIPT', 'KILL') === 'OK');
+    await Promise.all([held, replaced, called]);
+    expect(new Set(await client.pipeline(counters)).size).toBe(1);
+  });
+
   test('a replacement under load gives no number twice', async () => {
     for (let round = 0; round < 10; round++) {
       await client.call('FUNCTION', 'LOAD', 'REPLACE', withoutState);

@@ -1,7 +1,7 @@
 import { setImmediate as turnOfLoop } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { keySlot } from '../../../src/base/crc16.ts';
-import { Control, Setting } from '../../../src/channel/control.ts';
+import { Control } from '../../../src/channel/control.ts';
 import { KeyLocks } from '../../../src/door/key-locks.ts';
 import { DoorRig } from './door-rig.ts';
 
@@ -14,17 +14,17 @@ function holds(locks: KeyLocks, key: string, isWrite = false): boolean {
 
 test('a key is held until it is released, others of its slot are not', async () => {
   let releases = 0;
-  const locks = new KeyLocks(control, () => releases++);
+  const locks = new KeyLocks(control.lockedSlots, () => releases++);
   const release = await locks.lockKeys([bytes('{t}a'), bytes('{t}a'), bytes('\xff\0')]);
   expect([locks.held, holds(locks, '{t}a'), holds(locks, '{t}b'), holds(locks, '\xff\0', true)]).toEqual([1, true, false, true]);
-  expect(control.settings[Setting.keyLocks]).toBe(1);
+  expect(control.lockedSlots[keySlot(bytes('t'), 0, 1)]).toBe(1);
   release();
   expect([locks.held, holds(locks, '{t}a'), holds(locks, '\xff\0', true), releases]).toEqual([0, false, false, 1]);
-  expect(control.settings[Setting.keyLocks]).toBe(0);
+  expect(control.lockedSlots.includes(1)).toBe(false);
 });
 
 test('who wants a key that is held waits, whoever wants another does not', async () => {
-  const locks = new KeyLocks(control, () => undefined);
+  const locks = new KeyLocks(control.lockedSlots, () => undefined);
   const order: string[] = [];
   const first = await locks.lockKeys([bytes('a'), bytes('b')]);
   const second = locks.lockKeys([bytes('b'), bytes('c')]).then((release) => {
@@ -43,7 +43,7 @@ test('who wants a key that is held waits, whoever wants another does not', async
 });
 
 test('writes to a slot wait as often as it is locked, reads never', () => {
-  const locks = new KeyLocks(control, () => undefined);
+  const locks = new KeyLocks(control.lockedSlots, () => undefined);
   const slot = keySlot(bytes('k'), 0, 1);
   const releases = [locks.lockWrites([slot]), locks.lockWrites([slot, 0])];
   expect([holds(locks, 'k', true), holds(locks, 'k'), holds(locks, 'other', true)]).toEqual([true, false, false]);
