@@ -45,6 +45,7 @@ export function services(rules: readonly string[]): DoorServices {
     onDisconnect: () => undefined,
     onDoorCommand: () => undefined,
     onWaitEnd: () => undefined,
+    checkMemory: () => undefined,
     queryBufferLimitBytes: () => Infinity,
     onQueryBufferLimit: () => undefined,
     onForeignProtocol: () => undefined,

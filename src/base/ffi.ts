@@ -74,6 +74,13 @@ export function openAcceptCalls(ffi: Ffi) {
   };
 }
 
+export function openOptionCalls(ffi: Ffi) {
+  return ffi.dlopen(null, {
+    getsockopt: { arguments: ['int32', 'int32', 'int32', 'buffer', 'buffer'], return: 'int32' },
+    setsockopt: { arguments: ['int32', 'int32', 'int32', 'buffer', 'uint32'], return: 'int32' },
+  }).functions;
+}
+
 /** epoll_create1 takes flags alone. */
 export function openEpollCalls(ffi: Ffi) {
   return ffi.dlopen(null, {

@@ -2,6 +2,9 @@
  * How many cores, how much memory and how much address space this process may use. Linux tells its limits in files: those of the
  * process's control group and of every group above it count, in version 1 and in version 2. A container may be
  * resized while it runs, so they are read again every few seconds.
+ *
+ * `memory.high` is no limit of the process: the kernel only throttles a group there, and controllers move it to find
+ * out what a program needs. It bounds what is available, as other processes do.
  */
 import { readFileSync } from 'node:fs';
 import { availableParallelism, totalmem } from 'node:os';
@@ -20,6 +23,13 @@ export interface HostLimits {
 
 /** Returns the text of a file, which is empty if there is none. */
 export type ReadText = (path: string) => string;
+
+interface MemoryGroup {
+  readonly directory: string;
+  /** The size at which the kernel kills a process of the group, and that at which it throttles the group. */
+  readonly limitBytes: number;
+  readonly highBytes: number;
+}
 
 const validMs = 2000;
 
@@ -68,15 +78,32 @@ export function processRoomBytes(givenBytes: number): number {
 /** Returns how much more memory this process can take now, within its control groups and on the host. */
 export function availableMemoryBytes(read = readText, countsSwap = false): number {
   const ownBytes = bytesOf(read('/proc/self/status'), 'VmRSS', 1024) ?? process.resourceUsage().maxRSS * 1024;
+  const host = read('/proc/meminfo');
+  const swapBytes = countsSwap ? (bytesOf(host, 'SwapFree', 1024) ?? 0) : 0;
   // The page cache counts for a group too, but gives way.
-  const inGroups = memoryGroups(read).map(({ directory, limitBytes }) => {
+  const inGroups = memoryGroups(read).map(({ directory, limitBytes, highBytes }) => {
     const stat = read(`${directory}/memory.stat`);
     const fields = ['(?:anon|total_rss)', '(?:total_)?shmem', 'sock', 'pagetables'];
-    return limitBytes - Math.max(ownBytes, fields.reduce((sum, field) => sum + (bytesOf(stat, field) ?? 0), 0));
+    const usedBytes = fields.reduce((sum, field) => sum + (bytesOf(stat, field) ?? 0), 0);
+    const softBytes = highBytes === Infinity ? Infinity : highBytes + Math.min(swapBytes, swapLeftIn(directory, read));
+    return Math.min(limitBytes, softBytes) - Math.max(ownBytes, usedBytes);
   });
-  const host = read('/proc/meminfo');
-  const swapBytes = countsSwap ? bytesOf(host, 'SwapFree', 1024) ?? 0 : 0;
-  return Math.min((bytesOf(host, 'MemAvailable', 1024) ?? totalmem() - ownBytes) + swapBytes, ...inGroups);
+  const onHostBytes = bytesOf(host, 'MemAvailable', 1024) ?? totalmem() - ownBytes;
+  return Math.min(onHostBytes + zfsCacheBytes(read) + swapBytes, ...inGroups);
+}
+
+/** Returns how much more a group of version 2 may swap out. */
+function swapLeftIn(directory: string, read: ReadText): number {
+  const maxBytes = Number.parseInt(read(`${directory}/memory.swap.max`), 10);
+  return Number.isNaN(maxBytes) ? Infinity : Math.max(0, maxBytes - Number(read(`${directory}/memory.swap.current`)));
+}
+
+/** Returns by how much the cache of ZFS shrinks on demand. Linux leaves that out of MemAvailable. */
+function zfsCacheBytes(read: ReadText): number {
+  const stats = read('/proc/spl/kstat/zfs/arcstats');
+  // A line has a name, the number of a type, and a value.
+  const [sizeBytes, leastBytes] = ['size', 'c_min'].map((name) => bytesOf(stats, `${name}\\s+\\d+`) ?? 0);
+  return Math.max(0, sizeBytes! - leastBytes!);
 }
 
 function bytesOf(text: string, field: string, unitBytes = 1): number | undefined {
@@ -92,12 +119,23 @@ export function threadsMax(): number {
 }
 
 /** Returns the control groups that limit the memory of this process. */
-function memoryGroups(read: ReadText): { readonly directory: string; readonly limitBytes: number }[] {
+function memoryGroups(read: ReadText): MemoryGroup[] {
   const groups = read('/proc/self/cgroup');
-  return Object.entries({ '': ['max', 'high'], 'memory': ['limit_in_bytes'] })
-    .flatMap(([controller, names]) => directoriesOf(groups, controller).map((directory) =>
-      ({ directory, limitBytes: least(names.map((name) => Number(read(`${directory}/memory.${name}`)))) })))
-    .filter(({ limitBytes }) => limitBytes < Number.MAX_SAFE_INTEGER);
+  const limitIn = (path: string): number => least([Number(read(path))]);
+  const ofVersion2 = directoriesOf(groups, '').map((directory) => ({
+    directory,
+    limitBytes: limitIn(`${directory}/memory.max`),
+    highBytes: limitIn(`${directory}/memory.high`),
+  }));
+  // Version 1 also tells the lowest limit of the groups above, which a container does not see.
+  const ofVersion1 = directoriesOf(groups, 'memory').map((directory) => {
+    const inheritedBytes = bytesOf(read(`${directory}/memory.stat`), 'hierarchical_memory_limit') ?? Infinity;
+    const limitBytes = least([limitIn(`${directory}/memory.limit_in_bytes`), inheritedBytes]);
+    return { directory, limitBytes, highBytes: Infinity };
+  });
+  return [...ofVersion2, ...ofVersion1].filter(
+    ({ limitBytes, highBytes }) => Math.min(limitBytes, highBytes) < Number.MAX_SAFE_INTEGER,
+  );
 }
 
 /** Returns the numbers of the CPUs on which the process may run; none if the system does not tell. */

@@ -7,6 +7,9 @@
  *   int32   kind | by no client << 5 | for caches only << 6 | made by a script << 7 | event << 8 | database << 16
  *   int32   bytes of the first text          int32   bytes of the second          int32   the doors that it is for (audience.ts)
  *   the texts
+ *
+ * News wait in memory until their command has ended, and a script can make any amount. Once the process has no room for
+ * more, the writer only notes who misses something, and their doors close those clients.
  */
 import { newsKeptBytes } from '../base/capacities.ts';
 import { copyBytes } from '../base/copy-bytes.ts';
@@ -31,6 +34,11 @@ export const NewsKind = {
   read: 6,
   /** A script has called a command, which is the first text as MONITOR shows it. */
   scriptCall: 7,
+  /** Messages to the channel that is the first text have been dropped for lack of memory. */
+  missed: 8,
+  shardMissed: 9,
+  /** News of any kind have been dropped for lack of memory. */
+  lost: 10,
 } as const;
 
 const byNoClient = 1 << 5;
@@ -40,6 +48,12 @@ const headBytes = 16;
 const colon = 0x3a;
 const comma = 0x2c;
 const firstBytes = 4096;
+/** News up to this size are kept without asking for room. */
+const uncheckedBytes = 4 * 2 ** 20;
+/** News are held three times on their way: here, in the door, and in clients' output buffers. */
+const copyCount = 3;
+/** Dropped messages are noted by their channel for so many channels, with names up to this length. */
+const [missedChannelsMax, missedNameBytesMax] = [1024, 1024];
 
 interface Arguments {
   readonly argc: number;
@@ -67,6 +81,14 @@ export class NewsWriter {
   /** The offset of the last entry. */
   #last = 0;
   #doors = 0;
+  readonly #hasRoom: (bytes: number) => boolean;
+  /** Defined while news are dropped: the kinds, doors and channels of the entries that say so. */
+  #dropped: Set<string> | undefined;
+
+  /** `hasRoom` tells whether the process can take so many more bytes. */
+  constructor(hasRoom: (bytes: number) => boolean = () => true) {
+    this.#hasRoom = hasRoom;
+  }
 
   get bytes(): Uint8Array {
     return this.#bytes;
@@ -81,16 +103,17 @@ export class NewsWriter {
   keyEvent(event: number, db: number, key: Uint8Array, offset: number, length: number): void {
     const cause = (this.isByScript ? byScript : 0) | (this.isByNoClient ? byNoClient : 0);
     const at = this.#open(NewsKind.keyEvent | cause | (event << 8) | (db << 16), length, 0);
-    copyBytes(this.#bytes, at, key, offset, length);
+    if (at >= 0) copyBytes(this.#bytes, at, key, offset, length);
   }
 
   /** Keeps the event that is the last entry from subscribers. */
   keepForCaches(): void {
-    this.#words[this.#last >> 2]! |= forCaches;
+    if (this.#dropped === undefined) this.#words[this.#last >> 2]! |= forCaches;
   }
 
   /** Adds a field to the event that is the last entry. */
   field(name: Uint8Array, offset: number, length: number): void {
+    if (this.#dropped !== undefined) return;
     const lengths = (this.#last >> 2) + 1;
     const listed = this.#words[lengths + 1]!;
     let at = this.#last + headBytes + this.#words[lengths]! + listed;
@@ -107,14 +130,14 @@ export class NewsWriter {
 
   read(door: number, key: Uint8Array, offset: number, length: number): void {
     const at = this.to(1 << door).#open(NewsKind.read | (door << 16), length, 0);
-    copyBytes(this.#bytes, at, key, offset, length);
+    if (at >= 0) copyBytes(this.#bytes, at, key, offset, length);
   }
 
   /** Adds an entry for monitors. */
   text(kind: number, text: string, db = 0): void {
     const bytes = Buffer.from(text, 'latin1');
     const at = this.#open(kind | (db << 16), bytes.length, 0);
-    copyBytes(this.#bytes, at, bytes, 0, bytes.length);
+    if (at >= 0) copyBytes(this.#bytes, at, bytes, 0, bytes.length);
   }
 
   databases(): void {
@@ -125,9 +148,11 @@ export class NewsWriter {
   arguments(kind: number, command: Arguments): void {
     const first = command.length(1);
     const second = command.argc > 2 ? command.length(2) : 0;
-    const at = this.#open(kind, first, second);
+    if (!this.#admits(first + second)) return this.#noteMissed(kind, command);
+    const at = this.#append(kind, first, second);
     copyBytes(this.#bytes, at, command.bytes, command.offset(1), first);
     if (second > 0) copyBytes(this.#bytes, at + first, command.bytes, command.offset(2), second);
+    return undefined;
   }
 
   /** Adds those entries in `news.bytes[start, end)` that are for a door. */
@@ -161,14 +186,52 @@ export class NewsWriter {
     this.length = this.someDoors = 0;
     this.commonDoors = -1;
     this.takesFields = false;
+    this.#dropped = undefined;
     if (this.#bytes.length <= newsKeptBytes) return;
     if (this.#bytes.length >= freedRequestBytesMin) freeBuffer(this.#bytes);
     this.#bytes = new Uint8Array(firstBytes);
     this.#words = new Int32Array(this.#bytes.buffer);
   }
 
-  /** Makes room for an entry and writes its head. Returns where the first text goes. */
+  /** Begins an entry, and returns where the first text goes; -1 if the entry is dropped. */
   #open(head: number, first: number, second: number): number {
+    if (this.#admits(first + second)) return this.#append(head, first, second);
+    this.#noteDropped(NewsKind.lost, '');
+    return -1;
+  }
+
+  /** Whether an entry with so many bytes of text is kept. After the first that is not, none is. */
+  #admits(textBytes: number): boolean {
+    if (this.#dropped !== undefined) return false;
+    const end = this.length + sizeOf(textBytes);
+    if (end <= this.#bytes.length || end <= uncheckedBytes) return true;
+    if (this.#hasRoom(copyCount * Math.max(end, 2 * this.#bytes.length))) return true;
+    this.#dropped = new Set();
+    return false;
+  }
+
+  #noteMissed(kind: number, command: Arguments): void {
+    const length = command.length(1);
+    if (kind === NewsKind.commands || length > missedNameBytesMax || this.#dropped!.size >= missedChannelsMax) {
+      this.#noteDropped(NewsKind.lost, '');
+    } else {
+      const channel = Buffer.from(command.bytes.subarray(command.offset(1), command.offset(1) + length));
+      this.#noteDropped(kind === NewsKind.message ? NewsKind.missed : NewsKind.shardMissed, channel.toString('latin1'));
+    }
+  }
+
+  /** Adds an entry that tells of dropped news, unless there is one like it. */
+  #noteDropped(kind: number, channel: string): void {
+    const name = `${kind} ${this.#doors} ${channel}`;
+    this.takesFields = false;
+    if (this.#dropped!.has(name)) return;
+    this.#dropped!.add(name);
+    const at = this.#append(kind, channel.length, 0);
+    this.#bytes.set(Buffer.from(channel, 'latin1'), at);
+  }
+
+  /** Makes room for an entry and writes its head. Returns where the first text goes. */
+  #append(head: number, first: number, second: number): number {
     const at = this.length;
     const end = at + sizeOf(first + second);
     if (end > this.#bytes.length) this.#grow(end);
@@ -186,7 +249,9 @@ export class NewsWriter {
   }
 
   #grow(least: number): void {
-    this.#bytes = withRoom(this.#bytes, least);
+    const old = this.#bytes;
+    this.#bytes = withRoom(old, least);
+    if (old.length >= uncheckedBytes) freeBuffer(old);
     this.#words = new Int32Array(this.#bytes.buffer);
   }
 }

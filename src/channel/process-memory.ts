@@ -1,4 +1,5 @@
 /** What the main thread tells all threads about the limit of the process (server/process-limit.ts). */
+import { processResidentBytes } from '../base/system-memory.ts';
 import type { Layout } from './layout.ts';
 
 /** How close the resident size is to the limit. */
@@ -15,11 +16,31 @@ export const Pressure = {
 } as const;
 export type Pressure = (typeof Pressure)[keyof typeof Pressure];
 
-const Float = { limitBytes: 0, closingBytes: 1 } as const;
+/** The sizes that the main thread derives from the limit at each look. */
+export interface Marks {
+  readonly goalBytes: number;
+  readonly closingBytes: number;
+  readonly ceilingBytes: number;
+  readonly clientShareBytes: number;
+  readonly clientBytesMin: number;
+  readonly dataBytesMax: number;
+}
+
+const Float = {
+  limitBytes: 0,
+  goalBytes: 1,
+  closingBytes: 2,
+  ceilingBytes: 3,
+  clientShareBytes: 4,
+  clientBytesMin: 5,
+  dataBytesMax: 6,
+} as const;
+/** Any command may take so much. Small ones are held back by the room. */
+export const commandBytesMin: number = 2 * 2 ** 20;
 const pageBytes = 65_536;
 const Word = { pressure: 0, commandPages: 1 } as const;
 
-export class ProcessMemory {
+export class ProcessMemory implements Marks {
   /** Holds what the limit leaves for the data, or 0 while it is far away. */
   readonly roomBytes: Float64Array;
   readonly #floats: Float64Array;
@@ -27,7 +48,7 @@ export class ProcessMemory {
 
   constructor(layout: Layout) {
     this.roomBytes = layout.floats(1);
-    this.#floats = layout.floats(2);
+    this.#floats = layout.floats(Object.keys(Float).length);
     this.#words = layout.words(2);
   }
 
@@ -40,13 +61,48 @@ export class ProcessMemory {
     this.#floats[Float.limitBytes] = bytes;
   }
 
+  /** The resident size at which the reserve begins. */
+  get goalBytes(): number {
+    return this.#floats[Float.goalBytes]!;
+  }
+
   /** The resident size above which a client that does not read its large replies is closed at once. */
   get closingBytes(): number {
     return this.#floats[Float.closingBytes]!;
   }
 
-  set closingBytes(bytes: number) {
-    this.#floats[Float.closingBytes] = bytes;
+  /** The resident size that one command may reach, or 0 before the first look. */
+  get ceilingBytes(): number {
+    return this.#floats[Float.ceilingBytes]!;
+  }
+
+  /** What all clients may hold above the goal. */
+  get clientShareBytes(): number {
+    return this.#floats[Float.clientShareBytes]!;
+  }
+
+  /** What all clients may hold in any case. */
+  get clientBytesMin(): number {
+    return this.#floats[Float.clientBytesMin]!;
+  }
+
+  /** What the limit leaves for the data, also while it is far away; 0 before the first look. */
+  get dataBytesMax(): number {
+    return this.#floats[Float.dataBytesMax]!;
+  }
+
+  setMarks(marks: Marks): void {
+    for (const name of Object.keys(marks) as (keyof Marks)[]) this.#floats[Float[name]] = marks[name];
+  }
+
+  /** Whether the process can take so many more bytes now. For megabytes it asks the system. */
+  fits(bytes: number): boolean {
+    return bytes <= commandBytesMin || this.ceilingBytes === 0 || processResidentBytes() + bytes <= this.ceilingBytes;
+  }
+
+  /** Whether the resident size is above a mark now. Near the limit it asks the system. */
+  exceeds(mark: 'goalBytes' | 'closingBytes'): boolean {
+    return this.limitBytes !== 0 && processResidentBytes() > this[mark];
   }
 
   get pressure(): Pressure {

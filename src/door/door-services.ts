@@ -36,6 +36,8 @@ export interface DoorServices {
   /** Returns client-query-buffer-limit in bytes. */
   queryBufferLimitBytes(): number;
   onQueryBufferLimit(session: Session): void;
+  /** Stops reading from clients if their buffers are about to fill the process. */
+  checkMemory(): void;
   /** Whether the client owes more than client-output-buffer-limit allows. */
   outputLimitReached(session: Session): boolean;
   /** Returns the host:port that MOVED or ASK names. */

@@ -8,9 +8,13 @@ import type { DoorServices } from './door-services.ts';
 import type { Session } from './clients/session.ts';
 import { waitsForOthers } from './clients/wait.ts';
 
+/** The door checks the memory of the process whenever it has read so many bytes. */
+const checkedBytes = 2 ** 20;
+
 export class Intake {
   readonly #dispatcher: Dispatcher;
   readonly #services: DoorServices;
+  #uncheckedBytes = 0;
 
   constructor(dispatcher: Dispatcher, services: DoorServices) {
     this.#dispatcher = dispatcher;
@@ -23,6 +27,9 @@ export class Intake {
     let at = input.length === 0 ? start : this.#complete(session, bytes, start, end);
     if (input.length === 0) at = this.#dispatcher.dispatch(session, bytes, at, end);
     if (at < end) this.#store(session, bytes, at, end);
+    if ((this.#uncheckedBytes += end - start) < checkedBytes || session.who.isInternal) return;
+    this.#uncheckedBytes = 0;
+    this.#services.checkMemory();
   }
 
   /** Executes what it may of the input. */

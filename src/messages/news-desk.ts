@@ -13,6 +13,8 @@ export interface NewsDeskParts<Client extends Subscriber & TrackedClient> extend
   readonly onCommands: (lines: Uint8Array) => void;
   /** Takes a command that a script has called, as MONITOR shows it. */
   readonly onScriptCall: (db: number, command: string) => void;
+  /** Closes all subscribers and monitors, any of which may have missed something. */
+  readonly onLost: () => void;
   /** Takes a defect of ours that has kept news from somebody. */
   readonly onDefect: (error: unknown) => void;
 }
@@ -71,14 +73,25 @@ export class NewsDesk<Client extends Subscriber & TrackedClient> {
         return this.#parts.onCommands(news.first());
       case NewsKind.scriptCall:
         return this.#parts.onScriptCall(news.db, firstText(news));
+      case NewsKind.missed:
+      case NewsKind.shardMissed:
+        return this.broker.drop(this.#messageOf(news));
+      case NewsKind.lost:
+        this.tracking.noteFlush();
+        return this.#parts.onLost();
       default:
         return this.#publish(news);
     }
   }
 
-  #publish({ kind, bytes, offset, firstLength, secondLength }: NewsReader): void {
+  #messageOf({ kind, bytes, offset, firstLength, secondLength }: NewsReader): Message {
     const message = this.#message.to(bytes, offset, firstLength).of(bytes, offset + firstLength, secondLength);
-    message.isSharded = kind === NewsKind.shardMessage;
+    message.isSharded = kind === NewsKind.shardMessage || kind === NewsKind.shardMissed;
+    return message;
+  }
+
+  #publish(news: NewsReader): void {
+    const message = this.#messageOf(news);
     this.#deliver(message, undefined);
     if (!this.#isVoid) this.broker.tellListeners(message);
   }

@@ -15,7 +15,7 @@ import { formatBytesHuman } from '../base/memory-size.ts';
 import { memoryReturn, processResidentBytes, residentFileBytes } from '../base/system-memory.ts';
 import { Setting } from '../channel/control.ts';
 import { Figure } from '../channel/door-figures.ts';
-import { Pressure, type ProcessMemory } from '../channel/process-memory.ts';
+import { commandBytesMin, Pressure, type ProcessMemory } from '../channel/process-memory.ts';
 import { applyLimits } from '../eviction/limits.ts';
 import { allDatabases } from '../keyspace/candidates.ts';
 import { countedBytes } from '../keyspace/unlinked.ts';
@@ -37,6 +37,8 @@ const heldFactor = 1.01;
 const checkedBytesMin = 768 * mib;
 /** Keys are evicted for clients' buffers up to this share of the limit, and for the effect logs as much. */
 const buffersShare = 1 / 16;
+/** Clients may hold this share of the reserve in any case. */
+const clientsShareMin = 1 / 4;
 /** No look comes later than it takes to reach the goal at this rate. */
 const bytesPerMs = 2 * mib;
 const [periodMsMin, periodMsMax] = [10, 1000];
@@ -49,8 +51,12 @@ const [snapshotBytes, snapshotShareMax] = [32 * mib, 1 / 3];
 /** Below this limit of a container Node's own file does not count, which the system can page out. */
 const smallLimitBytes = 256 * mib;
 const warningMs = 60_000;
-/** Any command may take so much. Small ones are held back by the room. */
-const commandBytesMin = 2 * mib;
+/** What the host or the container has left is read this often while the limit is far away, and when it is near. */
+const [farHostMs, nearHostMs] = [500, 100];
+/** Small clients have so long to finish their commands, while doors read no others (doors/read-pause.ts). */
+const finishingMs = 250;
+/** A client that holds less is idle, or nearly so, and is never closed. */
+const idleClientBytes = 4096;
 
 export interface ProcessLimitParts {
   readonly host: Pick<Host, 'clock' | 'config' | 'logger'> & {
@@ -91,8 +97,8 @@ export class ProcessLimit {
   readonly #clients: ProcessLimitParts['clients'];
   readonly #system: typeof thisSystem;
   readonly #shared: ProcessMemory;
-  /** The memory outside the arenas at the start. */
-  readonly #startBytes: number;
+  /** The least memory outside the arenas so far, which is that after the start's garbage has gone. */
+  #startBytes: number;
   #timer: NodeJS.Timeout | undefined;
   #isResting = true;
   /** The limit less what other processes take of it, and the uptime at which that is read again. */
@@ -108,6 +114,8 @@ export class ProcessLimit {
   #givenBackMs = -Infinity;
   /** The memory of clients that were closed, until it has been given back. */
   #closedBytes = 0;
+  /** The last uptime at which the resident size was within the goal. */
+  #withinGoalMs = 0;
   #warnedMs = -Infinity;
 
   constructor({ host, clients, system = thisSystem }: ProcessLimitParts) {
@@ -136,8 +144,12 @@ export class ProcessLimit {
   /** Has to be called once a second, and after a change of the directive. */
   readonly look = (): void => {
     const sizes = this.#measure();
+    this.#startBytes = Math.min(this.#startBytes, sizes.outsideBytes);
     const goalBytes = this.#followLimit(sizes.residentBytes);
-    if (this.#isChecked(sizes.residentBytes)) this.#hold(sizes, goalBytes);
+    const roomBytes = this.#roomBesideOthers(sizes, goalBytes);
+    if (sizes.residentBytes <= goalBytes) this.#withinGoalMs = this.#host.clock.uptimeMs();
+    this.#setMarks(sizes, goalBytes, roomBytes);
+    if (this.#isChecked(sizes.residentBytes)) this.#hold(sizes, goalBytes, roomBytes);
     else this.#release();
     clearTimeout(this.#timer);
     if (this.#isResting) return;
@@ -167,15 +179,50 @@ export class ProcessLimit {
     if (givenBytes > 0) {
       this.#limitBytes = givenBytes;
     } else if (clock.uptimeMs() >= this.#limitDueMs) {
-      this.#limitDueMs = clock.uptimeMs() + periodMsMax / 2;
+      this.#limitDueMs = clock.uptimeMs() + (this.#shared.pressure === Pressure.none ? farHostMs : nearHostMs);
       const keptBytes = Math.min(this.#limitBytes, (residentBytes * dataFactor + reserveBytesMin) / (1 - reserveShare));
-      const leftBytes = residentBytes + this.#system.availableBytes();
+      const availableBytes = this.#system.availableBytes();
+      const leftBytes = residentBytes + availableBytes;
       const hostBytes = processLimitBytes(0);
       const fileBytes =
         hostBytes < smallLimitBytes ? Math.min(residentFileBytes() ?? 0, smallLimitBytes - hostBytes) : 0;
       this.#limitBytes = Math.min(hostBytes + fileBytes, Math.max(keptBytes, leftBytes + fileBytes));
+      this.#closeSockets(availableBytes + fileBytes);
     }
     return this.#limitBytes - this.#reserveBytes();
+  }
+
+  /** The kernel charges the buffers of sockets to the container, so clients can fill that beside the process. */
+  #closeSockets(availableBytes: number): void {
+    const reserveBytes = this.#reserveBytes();
+    if (availableBytes >= reserveBytes * (1 - closingShare)) return;
+    const excessOf = (takenBytes: number): number =>
+      Math.min(reserveBytes - availableBytes, takenBytes - reserveBytes * clientsShareMin);
+    this.#clients.closeLargest(excessOf, { leastBytes: 4 * idleClientBytes, countsSockets: true });
+  }
+
+  /** Only the server's own limit lowers the room below the data. Other processes just keep the data from growing. */
+  #roomBesideOthers(sizes: Sizes, goalBytes: number): number {
+    const ownLimitBytes = processLimitBytes(this.#host.config.values['maxmemory-process']);
+    const ownRoomBytes = this.#roomOf(sizes, ownLimitBytes - reserveOf(ownLimitBytes));
+    const heldBytes = Math.min(this.#shared.roomBytes[0]! || Infinity, Math.ceil(sizes.dataBytes * heldFactor));
+    return Math.max(this.#roomOf(sizes, goalBytes), Math.min(ownRoomBytes, heldBytes));
+  }
+
+  #setMarks({ residentBytes, outsideBytes }: Sizes, goalBytes: number, roomBytes: number): void {
+    const reserveBytes = this.#reserveBytes();
+    const clientBytesMin = reserveBytes * clientsShareMin;
+    // A process that is too large for its data alone still serves reads.
+    this.#settledBytes = Math.min(this.#settledBytes, outsideBytes);
+    const ownBytes = residentBytes - outsideBytes + this.#settledBytes - this.#settledClientBytes;
+    this.#shared.setMarks({
+      goalBytes,
+      closingBytes: Math.max(goalBytes + reserveBytes * closingShare, ownBytes + clientBytesMin),
+      ceilingBytes: goalBytes + reserveBytes * exhaustedShare,
+      clientShareBytes: this.#limitBytes * buffersShare,
+      clientBytesMin,
+      dataBytesMax: roomBytes,
+    });
   }
 
   #reserveBytes(): number {
@@ -203,28 +250,18 @@ export class ProcessLimit {
     applyLimits({ control: pool.control, keyspaces: pool.keyspaces, clock });
   }
 
-  #hold(sizes: Sizes, goalBytes: number): void {
+  #hold(sizes: Sizes, goalBytes: number, roomBytes: number): void {
     const { residentBytes, dataBytes, spareBytes } = sizes;
     const { control } = this.#host.pool;
     const shared = this.#shared;
     const reserveBytes = this.#reserveBytes();
     const isAcute = residentBytes > goalBytes + reserveBytes * waitingShare;
-    const ownLimitBytes = processLimitBytes(this.#host.config.values['maxmemory-process']);
-    // Only the server's own limit lowers the room below the data. Other processes just keep the data from growing.
-    const ownRoomBytes = this.#roomOf(sizes, ownLimitBytes - reserveOf(ownLimitBytes));
-    const heldBytes = Math.min(ownRoomBytes, shared.roomBytes[0]! || Infinity, Math.ceil(dataBytes * heldFactor));
-    const roomBytes = Math.max(this.#roomOf(sizes, goalBytes), heldBytes);
-    const lastBytes = goalBytes + reserveBytes * closingShare;
-    // A process that is too large for its data alone still serves reads.
-    this.#settledBytes = Math.min(this.#settledBytes, sizes.outsideBytes);
-    const ownBytes = residentBytes - sizes.outsideBytes + this.#settledBytes - this.#settledClientBytes;
-    shared.closingBytes = Math.max(lastBytes, ownBytes + reserveBytes / 4);
-    const leftBytes = goalBytes + reserveBytes * exhaustedShare - residentBytes + spareBytes;
+    const leftBytes = shared.ceilingBytes - residentBytes + spareBytes;
     // What a command has stored stays, so it leaves a part of the reserve, and the memory for a snapshot.
     const storedBytesMax = Math.max(0, roomBytes - dataBytes) + reserveBytes * closingShare;
     shared.commandBytes = Math.max(commandBytesMin, Math.min(leftBytes, storedBytesMax));
     this.#setRoom(roomBytes, dataBytes);
-    this.#check(ownLimitBytes);
+    this.#check(processLimitBytes(this.#host.config.values['maxmemory-process']));
     // Writes no longer go on while an excess is evicted.
     if (isAcute) control.memory.stateOf(allDatabases).inheritedBytes[0] = 0;
     shared.pressure = this.#pressureOf(sizes, goalBytes);
@@ -293,8 +330,10 @@ export class ProcessLimit {
     if (!isLast && (liveBytes - spareBytes <= goalBytes || !mayExceedShare)) return;
     const acuteBytes = isLast ? liveBytes - goalBytes - reserveBytes * waitingShare : 0;
     const excessOf = (takenBytes: number): number =>
-      Math.max(takenBytes - shareBytes, Math.min(acuteBytes, takenBytes - reserveBytes / 4));
-    this.#closedBytes += this.#clients.closeLargest(excessOf, closedBytesMin);
+      Math.max(takenBytes - shareBytes, Math.min(acuteBytes, takenBytes - reserveBytes * clientsShareMin));
+    const hasLasted = this.#host.clock.uptimeMs() >= this.#withinGoalMs + finishingMs;
+    const leastBytes = isLast || hasLasted ? idleClientBytes : closedBytesMin;
+    this.#closedBytes += this.#clients.closeLargest(excessOf, { leastBytes, countsSockets: false });
   }
 
   #clientBytes(): number {

@@ -1,4 +1,5 @@
 /** What the log of a start tells an operator, beside the lines that it shares with Redis (lifecycle/log-lines.ts). */
+import { statfsSync } from 'node:fs';
 import type { ConfigValues } from '../config/options.ts';
 import { tesseraCommit, tesseraVersion } from '../config/version.ts';
 import type { PlannedPort, PlannedSocket } from '../socket/listen-plan.ts';
@@ -9,12 +10,15 @@ const loopbacks = new Map([
   ['::', '::1'],
 ]);
 
+/** The type that Linux reports for a tmpfs. */
+const tmpfsType = 0x01021994;
+
 /** `hostCores` is the number of cores that the process may use. */
 export function setupLines(values: Pick<ConfigValues, 'dir' | 'io-threads' | 'shards'>, hostCores: number): string[] {
   const { dir, 'io-threads': doors, shards } = values;
   return [
     `Tessera version=${tesseraVersion}, commit=${tesseraCommit}, node=${process.version}`,
-    `Data directory: ${dir}`,
+    `Data directory: ${dir}${isInMemory(dir) ? ' (a tmpfs: its files take memory of the host or container)' : ''}`,
     `Cores: of ${hostCores} available, up to ${Math.min(doors, hostCores)} for clients (io-threads ${doors}) ` +
       `and up to ${Math.min(shards, hostCores)} for long commands (shards ${shards})`,
   ];
@@ -31,6 +35,14 @@ export function pageLine(ports: readonly PlannedPort[], isTls: boolean): string 
   const { host } = first.address;
   const url = `${isTls ? 'https' : 'http'}://${hostPort(loopbacks.get(host) ?? host, first.port)}/`;
   return `Live page: ${url}${ports.length > 1 || loopbacks.has(host) ? ` (bound to ${ports.map(nameOf).join(', ')})` : ''}`;
+}
+
+function isInMemory(dir: string): boolean {
+  try {
+    return statfsSync(dir).type === tmpfsType;
+  } catch {
+    return false;
+  }
 }
 
 function nameOf(socket: PlannedSocket): string {

@@ -81,7 +81,7 @@ export class Shard {
   constructor(parts: ShardParts, memory: MemoryGuard) {
     const { index, control, keyspaces } = parts;
     const effects = parts.effectWriters[index]!;
-    const news = new NewsWriter();
+    const news = new NewsWriter((bytes) => control.memory.process.fits(bytes));
     this.index = index;
     this.keyspaces = keyspaces;
     this.#parts = parts;

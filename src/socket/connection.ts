@@ -43,6 +43,7 @@ export abstract class Connection {
   receivedBytes = 0;
   #isWanted = true;
   #isHeld = false;
+  #isPaused = false;
 
   constructor(addresses: Addresses, certifiedNames = noNames) {
     ({ kind: this.kind, peerAddress: this.peerAddress, localAddress: this.localAddress, isIpv6: this.isIpv6 } = addresses);
@@ -60,7 +61,7 @@ export abstract class Connection {
 
   /** Whether bytes are read. Reading stops while this is false. */
   get reading(): boolean {
-    return this.#isWanted && !this.#isHeld;
+    return this.#isWanted && !this.#isHeld && !this.#isPaused;
   }
 
   set reading(isWanted: boolean) {
@@ -73,6 +74,13 @@ export abstract class Connection {
   hold(isHeld: boolean): void {
     this.#isHeld = isHeld;
     this.followReading();
+  }
+
+  /** Stops reading while the process lacks memory, or resumes. This is independent of `hold`. */
+  pause(isPaused: boolean): void {
+    if (isPaused === this.#isPaused) return;
+    this.#isPaused = isPaused;
+    if (!this.isClosed) this.followReading();
   }
 
   /** Closes the connection once everything written has been sent. */

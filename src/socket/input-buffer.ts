@@ -56,6 +56,11 @@ export class InputBuffer {
     if (this.#shared !== undefined || this.bytes.length > ownBytes) this.#replace(nothing);
   }
 
+  /** Gives back the memory that an idle connection keeps for its next command. */
+  releaseIfEmpty(): void {
+    if (this.length === 0) this.#replace(nothing);
+  }
+
   #replace(memory: Uint8Array): void {
     if (this.#shared !== undefined) giveSharedMemoryBack(this.#shared);
     else if (this.bytes !== nothing) giveMemoryBack(this.bytes);

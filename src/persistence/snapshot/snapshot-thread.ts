@@ -6,6 +6,7 @@ import type { MessagePort } from 'node:worker_threads';
 import { snapshotPausingBytes } from '../../base/capacities.ts';
 import { Clock } from '../../base/clock.ts';
 import { Control } from '../../channel/control.ts';
+import { Pressure } from '../../channel/process-memory.ts';
 import { EffectLog, type EffectLogHandle } from '../../effects/effect-log.ts';
 import { loseSnapshot, SnapshotLoss, SnapshotReader, SnapshotWord } from '../../effects/snapshot-logs.ts';
 import { isWalkOver, PartWord } from '../../effects/tap.ts';
@@ -68,7 +69,8 @@ export async function runSnapshotThread(task: SnapshotTask, threads: PackingThre
   const intake = new Intake(control, [...logs, ...overflowLogs], reader);
   const packing = new PackingQueue(threads, {
     compresses: () => (compression === 'if-behind' ? pace.isSlow : compression === 'always'),
-    cores: () => control.backgroundBudget.cores,
+    // Near the limit of the process there is no memory for further threads.
+    cores: () => (control.memory.process.pressure === Pressure.none ? control.backgroundBudget.cores : 1),
     onRoom: () => reader.interrupt(),
   });
   const hasRoom = (): boolean => packing.hasRoom && output.pendingBytes <= snapshotPausingBytes;

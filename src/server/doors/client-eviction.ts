@@ -10,6 +10,17 @@ import { type AllDoors, type DoorNode, tellDoors } from './door-node.ts';
 /** What is needed of the node. */
 type Surroundings = Pick<DoorNode, 'config' | 'stats' | 'logger' | 'pool' | 'noteDefect'> & { readonly doors: AllDoors };
 
+/** Which clients the limit of the process closes. */
+export interface Closing {
+  /** Smaller clients stay. */
+  readonly leastBytes: number;
+  /** Whether the kernel's buffers of a client's socket count for its size. */
+  readonly countsSockets: boolean;
+}
+
+/** One closing logs so many clients by their ids. */
+const loggedMax = 16;
+
 export class ClientEviction {
   readonly #host: Surroundings;
 
@@ -24,10 +35,11 @@ export class ClientEviction {
     this.closeLargest((takenBytes) => takenBytes - limitBytes);
   }
 
-  /** Frees what `excessOf` returns for all clients' memory, but closes none below `leastBytes`. Returns how much. */
-  closeLargest(excessOf: (takenBytes: number) => number, leastBytes = 0): number {
+  /** Frees what `excessOf` returns for all clients' memory, and returns how much it has freed. */
+  closeLargest(excessOf: (takenBytes: number) => number, forProcess?: Closing): number {
+    const { leastBytes = 0, countsSockets = false } = forProcess ?? {};
     const { doors, stats, logger } = this.#host;
-    const taken = doors.each('clientSizes').flat();
+    const taken = doors.each('clientSizes', countsSockets).flat();
     const ids: number[] = [];
     const excessBytes = excessOf(taken.reduce((sum, { bytes }) => sum + bytes, 0));
     let freedBytes = 0;
@@ -36,9 +48,10 @@ export class ClientEviction {
       freedBytes += bytes;
       ids.push(id);
       stats.add(Counter.evictedClients, 1);
-      logger.warning('Evicting client, which takes too much memory', { client: id, bytes });
+      if (ids.length <= loggedMax) logger.warning('Evicting client, which takes too much memory', { client: id, bytes });
     }
-    if (ids.length > 0) tellDoors(this.#host, 'killClients', { ids, skipsMe: false, tests: [] }, 0);
+    if (ids.length > loggedMax) logger.warning('Evicting further clients', { count: ids.length - loggedMax });
+    if (ids.length > 0) tellDoors(this.#host, 'evictClients', ids, forProcess !== undefined);
     return freedBytes;
   }
 

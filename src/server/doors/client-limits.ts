@@ -1,7 +1,7 @@
 /** Closes clients that owe more than client-output-buffer-limit allows, or have been idle for longer than `timeout`. */
-import { processResidentBytes } from '../../base/system-memory.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import type { Session } from '../../door/clients/session.ts';
+import { discardOnClose } from '../../socket/kernel-buffers.ts';
 import { countsForLimit } from './client-figures.ts';
 import type { DoorNode } from './door-node.ts';
 
@@ -11,7 +11,7 @@ type Surroundings = Pick<DoorNode, 'clock' | 'config' | 'door' | 'pool' | 'stats
 /** The time within which a connection for which there is no room has to show that it is a member's link. */
 const probationMs = 1000;
 
-/** The limit of the process closes no client that holds less. */
+/** The limit of the process closes smaller clients only if a shortage lasts, or the reserve is half used. */
 export const closedBytesMin: number = 128 * 1024;
 
 export class ClientLimits {
@@ -25,7 +25,10 @@ export class ClientLimits {
 
   /** Whether the client owes more than it may, which is logged then. Replicas have a limit of their own. */
   isOver(session: Session): boolean {
-    if (this.#exhaustsProcess(session)) return this.#logOver(session, 'maxmemory-process');
+    if (this.#exhaustsProcess(session)) {
+      discardOnClose(session.connection);
+      return this.#logOver(session, 'maxmemory-process');
+    }
     const { config, clock } = this.#host;
     const { hardBytes, softBytes, softSeconds } = config.values['client-output-buffer-limit'][session.subscriptions === undefined ? 'normal' : 'pubsub'];
     if ((hardBytes === 0 && softBytes === 0) || session.who.isReplica || (session.modes.isShared && session.subscriptions === undefined)) return false;
@@ -42,9 +45,9 @@ export class ClientLimits {
 
   /** Large replies that nobody reads can fill the process between two looks of server/process-limit.ts. */
   #exhaustsProcess(session: Session): boolean {
-    const { limitBytes, closingBytes } = this.#host.pool.control.memory.process;
-    if (limitBytes === 0 || session.connection.output.pendingBytes < closedBytesMin) return false;
-    return countsForLimit(session) && !session.modes.noEvict && processResidentBytes() > closingBytes;
+    if (session.connection.output.pendingBytes < closedBytesMin) return false;
+    const { process } = this.#host.pool.control.memory;
+    return countsForLimit(session) && !session.modes.noEvict && process.exceeds('closingBytes');
   }
 
   /** Closes the clients whose time is over. */

@@ -38,6 +38,7 @@ export class ClientMemory {
 
   /** Does the door's part of `ThreadKeeper.giveBack`. */
   giveBack(): void {
+    for (const { connection } of this.#node.door.sessions) connection.input.releaseIfEmpty();
     dropSpareMemory();
     this.#shrinkRequestRings();
     this.#garbage.giveBack();

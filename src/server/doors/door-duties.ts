@@ -26,6 +26,7 @@ import { type DoorNode, type NodeTasks, tellDoors } from './door-node.ts';
 import { makeTasks } from './door-tasks.ts';
 import { DoorView } from './door-view.ts';
 import { DoorForwarding } from './forwarding.ts';
+import { ReadPause } from './read-pause.ts';
 import { type DenialReport, Guard, type GuardParts } from './guard.ts';
 
 /** What the members of a group tell each other all the time, which is no load of clients. */
@@ -62,6 +63,7 @@ export abstract class DoorDuties {
   readonly #report: DutyParts['report'];
   readonly #limits: ClientLimits;
   readonly #memory: ClientMemory;
+  readonly #readPause: ReadPause;
 
   constructor(node: DoorNode, { door, soon, report, passOn, guard, disconnectPrimary }: DutyParts) {
     const { audience, trackedKeys } = node.pool.control;
@@ -74,11 +76,17 @@ export abstract class DoorDuties {
       onLeft: (id) => tellDoors(node, 'dropGuest', id),
       onCommands: (lines) => node.door.monitors.deliver(lines),
       onScriptCall: (db, command) => node.door.monitors.deliverScriptCall(db, command),
+      onLost: () => {
+        node.logger.warning('Closing subscribers and monitors: the messages of one command exceed the free memory');
+        const listeners = node.door.sessions.clients(({ subscriptions, modes }) => !!subscriptions || modes.isMonitor);
+        for (const session of listeners) node.door.closeNow(session);
+      },
       onDefect: (error) => node.noteDefect('push messages of the shards', error),
     });
     this.#node = node;
     this.#report = report;
     this.#limits = new ClientLimits(node);
+    this.#readPause = new ReadPause(node);
     this.#memory = new ClientMemory(node, news.tracking);
     this.guard = new Guard(node, { ...guard, audit: () => this.audit, onDenial: (denial) => report({ kind: 'denial', denial }) });
     this.node = new DoorView(node, news, this.guard.access);
@@ -207,6 +215,10 @@ export abstract class DoorDuties {
     stats.add(Counter.queryLimitClosures, 1);
     logger.warning('Closing client that reached max query buffer length', { client: session.id });
     door.closeNow(session);
+  }
+
+  checkMemory(): void {
+    this.#readPause.check();
   }
 
   onForeignProtocol(session: Session): void {

@@ -42,8 +42,10 @@ export interface NodeTasks extends DoorTasks, ForwardingTasks {
   notableClients(): Clients;
   /** Returns all memory to the system that the door's thread does not use. */
   giveBack(): void;
-  /** Returns the clients that count for maxmemory-clients. */
-  clientSizes(): { readonly id: number; readonly bytes: number; readonly noEvict: boolean }[];
+  /** Returns the clients that count for maxmemory-clients, with or without the kernel's buffers of their sockets. */
+  clientSizes(countsSockets: boolean): { readonly id: number; readonly bytes: number; readonly noEvict: boolean }[];
+  /** Closes clients at once. With `resets`, what the kernel has yet to send them is dropped. */
+  evictClients(ids: readonly number[], resets: boolean): void;
 }
 
 /** What doors do that pass commands on to other nodes (server/doors/forwarding.ts). */

@@ -7,6 +7,7 @@ import type { Session } from '../../door/clients/session.ts';
 import { closeAll, isAnswering, withdrawBlocked } from '../../door/closing.ts';
 import { Behind } from '../../door/deliveries.ts';
 import type { NewsDesk } from '../../messages/news-desk.ts';
+import { discardOnClose, kernelBytesOf } from '../../socket/kernel-buffers.ts';
 import type { DoorForwarding } from './forwarding.ts';
 import { runInternally } from './internal-client.ts';
 import { countsForLimit } from './client-figures.ts';
@@ -75,7 +76,17 @@ export function makeTasks(node: DoorNode, parts: TaskParts): NodeTasks {
     watchedKeys: () => Array.from(node.door.sessions.watchers, ({ watchedKeys }) => watchedKeys).filter(({ size }) => size > 0),
     throttled: () => node.door.throttle.throttled().map(({ kind, name, connectionCount, commandCount }) => ({ kind, name, connectionCount, commandCount })),
     resetThrottled: () => node.door.throttle.resetCounts(),
-    clientSizes: () => [...node.door.sessions].filter(countsForLimit).map((session) => ({ id: session.id, bytes: clientBytes(session), noEvict: session.modes.noEvict })),
+    clientSizes: (countsSockets) => [...node.door.sessions].filter(countsForLimit).map((session) => {
+      const bytes = clientBytes(session) + (countsSockets ? kernelBytesOf(session.connection) : 0);
+      return { id: session.id, bytes, noEvict: session.modes.noEvict };
+    }),
+    evictClients(ids, resets) {
+      const evicted = new Set(ids);
+      for (const session of node.door.sessions.clients(({ id }) => evicted.has(id))) {
+        if (resets) discardOnClose(session.connection);
+        node.door.closeNow(session);
+      }
+    },
     notableClients: () => clientsOf(node.door.sessions.clients(), node.clock.now()),
     giveBack: () => memory.giveBack(),
     ...forwarding.tasks,

@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path';
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import { overflowLogBytesMin, overflowLogsBytes, snapshotLogBytes } from '../../base/capacities.ts';
 import { SLOT_COUNT } from '../../base/crc16.ts';
+import { processLimitBytes } from '../../base/host-limits.ts';
 import { noteDroppedRings, shrinkRing } from '../../base/system-memory.ts';
 import { bytesOfLogs, EffectLog, headerBytes } from '../../effects/effect-log.ts';
 import { loseSnapshot, type SnapshotHandle, SnapshotLoss, SnapshotReader, type UseNotes } from '../../effects/snapshot-logs.ts';
@@ -146,8 +147,8 @@ export class Snapshots {
       if (isLeftOut) endWalk(log);
       return log;
     });
-    const shareBytes = 2 ** Math.floor(Math.log2(overflowLogsBytes / pool.links.length));
-    const [logs, overflows] = [createLogs(snapshotLogBytes), createLogs(Math.max(overflowLogBytesMin, shareBytes))];
+    const overflowBytes = overflowLogBytesWithin(processLimitBytes(config.values['maxmemory-process']), pool.links.length);
+    const [logs, overflows] = [createLogs(snapshotLogBytes), createLogs(overflowBytes)];
     overflows.forEach(endWalk);
     const overflowLogs = overflows.map((log) => log.handle);
     const handle = { ...this.#handle(options, logs, reader), overflowLogs };
@@ -329,4 +330,11 @@ export class SnapshotStream implements AsyncIterable<Buffer> {
       this.cancel();
     }
   }
+}
+
+/** Returns the size of each shard's second log. One command can fill them all, so they take a 64th of the limit. */
+function overflowLogBytesWithin(limitBytes: number, shardCount: number): number {
+  const wantedBytes = Math.max(overflowLogBytesMin, overflowLogsBytes / shardCount);
+  const fittingBytes = Math.max(snapshotLogBytes, limitBytes / 64 / shardCount);
+  return 2 ** Math.floor(Math.log2(Math.min(wantedBytes, fittingBytes)));
 }

@@ -49,6 +49,14 @@ async function fill(client: RespClient, valueBytes: number, allBytes: number): P
   return refusals;
 }
 
+/** Stores copies of a megabyte that does not shrink, and resolves with their keys. */
+async function copyUntil(client: RespClient, allBytes: number): Promise<string[]> {
+  const keys = Array.from({ length: allBytes / MB }, (_, i) => `copy:${i}`);
+  await client.call('SET', keys[0]!, randomBytes(MB - 100));
+  for (const key of keys.slice(1)) await client.call('COPY', keys[0]!, key);
+  return keys;
+}
+
 describe.runIf(memoryReturn() !== undefined)('within its limit', () => {
   test('a full server refuses writes, and still reads and saves', async () => {
     const [server, client] = await start({ 'value-compression': 'no' });
@@ -76,6 +84,58 @@ describe.runIf(memoryReturn() !== undefined)('within its limit', () => {
     expect(await fill(client, 3000, MB)).toBe(0);
     expect(await figure(client, 'used_memory')).toBeGreaterThan(limitBytes / 8);
     expect(peakBytesOf(server)).toBeLessThan(limitBytes);
+  });
+
+  test('thousands of small unfinished commands are held back, and others are served', async () => {
+    const [server, client] = await start({ 'tcp-backlog': '1024' });
+    await copyUntil(client, limitBytes / 2);
+    const request = encodeCommand(['SET', 'page', Buffer.alloc(110_000)]).subarray(0, -10);
+    const writers: RespClient[] = [];
+    while (writers.length < 900) writers.push(await connect(server));
+    for (const writer of writers) writer.write(request);
+    await until('some are closed', async () => (await figure(client, 'evicted_clients')) > 0);
+    await until('all are read', async () => (await figure(client, 'total_net_input_bytes')) > 900 * 100_000);
+    for (const writer of writers) writer.close();
+    expect(peakBytesOf(server)).toBeLessThan(limitBytes);
+  });
+
+  test('a script ends whose messages do not fit, and its subscriber is closed', async () => {
+    const [server, client] = await start({ 'client-output-buffer-limit': 'pubsub 0 0 0' });
+    const [subscriber, bystander] = [await connect(server), await connect(server)];
+    await Promise.all([subscriber.call('SUBSCRIBE', 'feed'), bystander.call('SUBSCRIBE', 'quiet')]);
+    subscriber.socket.pause();
+    const script = "for i = 1, 4000 do redis.call('PUBLISH', 'feed', ARGV[1]) end return redis.call('INCR', 'done')";
+    expect(await client.call('EVAL', script, 0, Buffer.alloc(100_000))).toBe(1);
+    await until('it is closed', async () => (await figure(client, 'pubsub_clients')) === 1);
+    expect(await client.call('PUBLISH', 'quiet', 'hello')).toBe(1);
+    for (const listener of [subscriber, bystander]) listener.close();
+    expect(peakBytesOf(server)).toBeLessThan(limitBytes);
+  });
+
+  test('JSON that does not fit is refused, and a deletion during a snapshot fits', async () => {
+    const [server, client] = await start();
+    const keys = await copyUntil(client, limitBytes * 0.45);
+    for (const text of [`"${'x'.repeat(40 * MB)}"`, `[${'0,'.repeat(4 * MB)}0]`]) {
+      expect(String(await client.callRaw('JSON.SET', 'document', '$', text))).toMatch(/^-OOM/);
+    }
+    await until('a small one fits', async () => String(await client.callRaw('JSON.SET', 'a', '$', '1')) === '+OK\r\n');
+    await client.call('BGSAVE');
+    expect(await client.call('DEL', ...keys)).toBe(keys.length);
+    expect(peakBytesOf(server)).toBeLessThan(limitBytes);
+  });
+
+  test('the build of an index pauses, refuses queries, and goes on once there is room', async () => {
+    const [server, client] = await start({ 'value-compression': 'no' });
+    const count = 8000;
+    await client.call('HSET', 0, 'v', Buffer.from(Float32Array.from({ length: 4000 }, (_, i) => i).buffer));
+    await client.pipelineRaw(Array.from({ length: count - 1 }, (_, i) => ['COPY', 0, i + 1]));
+    await client.call(...'FT.CREATE all SCHEMA v VECTOR FLAT 6 TYPE FLOAT32 DIM 4000 DISTANCE_METRIC L2'.split(' '));
+    const search = async (): Promise<string> =>
+      String(await client.callRaw('FT.SEARCH', 'all', '*', 'LIMIT', 0, 0, 'TIMEOUT', 0));
+    expect(await search()).toMatch(/^-OOM/);
+    expect(peakBytesOf(server)).toBeLessThan(limitBytes);
+    await client.call('CONFIG', 'SET', 'maxmemory-process', 0);
+    expect(await search()).toBe(`*1\r\n:${count}\r\n`);
   });
 
   test('a replica that is too small falls behind, and catches up once it has room', async () => {

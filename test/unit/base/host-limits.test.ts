@@ -49,10 +49,30 @@ describe('the limits of a process', () => {
     }))).toBe(availableGib * gib);
   });
 
+  it('count the cache of ZFS as available, as far as it shrinks', () => {
+    const arcstats = `name type data\nc_min    4    ${gib}\nsize     4    ${9 * gib}\nhdr_size 4    77\n`;
+    const files = { '/proc/meminfo': 'MemAvailable: 1048576 kB', '/proc/spl/kstat/zfs/arcstats': arcstats };
+    expect(availableMemoryBytes(reading(files))).toBe(9 * gib);
+  });
+
+  it.each([['max', 7], ['0', 3], [`${2 * gib}`, 4]])('leave what is below memory.high, with a memory.swap.max of %s', (swap, availableGib) => {
+    const read = reading({
+      '/sys/fs/cgroup/memory.max': `${16 * gib}`, '/sys/fs/cgroup/memory.high': `${4 * gib}`,
+      '/sys/fs/cgroup/memory.swap.max': swap, '/sys/fs/cgroup/memory.swap.current': `${gib}`,
+      '/proc/self/status': 'VmRSS: 1048576 kB', '/proc/meminfo': 'MemAvailable: 20971520 kB\nSwapFree: 4194304 kB',
+    });
+    expect([limitsWithin(machine, read).memoryBytes, availableMemoryBytes(read, true)]).toEqual([16 * gib, availableGib * gib]);
+  });
+
+  it('include that of a group above the container in version 1', () => {
+    const files = { 'memory/memory.limit_in_bytes': noLimit, 'memory/memory.stat': `rss 0\nhierarchical_memory_limit ${gib}` };
+    expect(limits('4:memory:/task/container', files)[1]).toBe(gib);
+  });
+
   it('are the lowest of its group and those above it', () => {
     expect(limits('0::/db.slice/tessera.service', {
       'db.slice/cpu.max': '200000 100000', 'db.slice/memory.max': 8 * gib,
-      'db.slice/tessera.service/cpu.max': '800000 100000', 'db.slice/tessera.service/memory.high': gib, 'other.slice/memory.max': 1000,
+      'db.slice/tessera.service/cpu.max': '800000 100000', 'db.slice/tessera.service/memory.max': gib, 'other.slice/memory.max': 1000,
     })).toEqual([2, gib]);
   });
 

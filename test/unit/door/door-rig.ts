@@ -146,6 +146,7 @@ export class DoorRig {
       onWaitEnd: () => undefined,
       queryBufferLimitBytes: () => Infinity,
       onQueryBufferLimit: () => undefined,
+      checkMemory: () => undefined,
       onForeignProtocol: (session) => {
         this.foreign.push(session);
         this.doors[door]!.closeNow(session);

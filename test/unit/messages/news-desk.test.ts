@@ -28,6 +28,7 @@ function tell(
     onCommands: (lines) => told!.push(`monitors ${Buffer.from(lines)}`),
     onMissed: ({ id }) => told!.push(`${id} is closed`),
     onScriptCall: () => { throw new Error('broken'); },
+    onLost: () => told!.push('all are closed'),
     onDefect: (error) => defects!.push((error as Error).message),
   });
   const [subscriber, cache] = [clientOf(1), clientOf(2)];
@@ -37,7 +38,7 @@ function tell(
   desk.broker.subscribe(clientOf(3), SubscriptionKind.channel, '__keyevent@0__:del');
   desk.tracking.begin(clientOf(4), { ...cache.modes.tracking!, isBroadcast: false, prefixes: [], isNoLoop });
 
-  const writer = new NewsWriter();
+  const writer = new NewsWriter(() => false);
   write(writer, trackedKeys);
   writer.arguments(NewsKind.message, Request.of(0, ['PUBLISH', 'news', 'hello'].map((word) => Buffer.from(word))));
   const reader = new NewsReader();
@@ -64,6 +65,32 @@ it.each([false, true])('tells a client with NOLOOP of expiry behind its command 
     writer.keyEvent(KeyEvent.expired.index, 0, key, 0, 3);
   }, false, true);
   expect(told!.includes('4 invalidate key')).toBe(isByNoClient);
+});
+
+function publish(writer: NewsWriter, channel: string, bytes: number): void {
+  const words = [Buffer.from('PUBLISH'), Buffer.from(channel), Buffer.alloc(bytes)];
+  writer.arguments(NewsKind.message, Request.of(0, words));
+}
+
+describe('news for which the process has no room', () => {
+  it('close the subscribers that miss a message, and take no more memory', () => {
+    const { told } = tell((writer) => {
+      for (let i = 0; i < 50; i++) publish(writer, 'other', 2 ** 20);
+      expect(writer.length).toBeLessThan(5 * 2 ** 20);
+    });
+    expect(told).toEqual(['1 is closed']);
+  });
+
+  it.each<[string, (writer: NewsWriter) => void]>([
+    ['an event', (writer) => writer.keyEvent(KeyEvent.del.index, 0, Buffer.from('key'), 0, 3)],
+    ['very many channels', (writer) => Array.from({ length: 2000 }, (_, i) => publish(writer, `c${i}`, 1))],
+  ])('close all listeners, and empty caches, if they are about %s', (_, write) => {
+    const { told } = tell((writer) => {
+      publish(writer, 'other', 5 * 2 ** 20);
+      write(writer);
+    });
+    expect(told!.slice(0, 3)).toEqual(['2 invalidate _', '4 invalidate _', 'all are closed']);
+  });
 });
 
 describe('news of commands that may be lost, and may also stay,', () => {

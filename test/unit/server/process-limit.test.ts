@@ -13,12 +13,21 @@ const mib = 2 ** 20;
 function open(policy: string, limitMb: number) {
   const rig = new EvictionRig(policy, 2);
   const { control, keyspaces } = rig.bench;
-  const world = { outsideBytes: 100 * mib, hostBytes: Infinity, clients: [] as number[], givings: 0, nowMs: 0 };
+  const world = {
+    outsideBytes: 100 * mib,
+    hostBytes: Infinity,
+    clients: [] as number[],
+    sockets: [] as number[],
+    givings: 0,
+    nowMs: 0,
+  };
   const warnings: string[] = [];
   const residentBytes = (): number =>
     keyspaces.reduce((sum, { arena }) => sum + arena.residentBytes, world.outsideBytes) +
     world.clients.reduce((sum, bytes) => sum + bytes, 0);
-  const closeLargest: ProcessLimitParts['clients']['closeLargest'] = (excessOf, leastBytes = 0) => {
+  const closeLargest: ProcessLimitParts['clients']['closeLargest'] = (excessOf, closing) => {
+    const { leastBytes, countsSockets } = closing!;
+    if (countsSockets) world.sockets.splice(0, excessOf(world.sockets.length * mib) / mib);
     const excessBytes = excessOf(world.clients.reduce((sum, bytes) => sum + bytes, 0));
     let freedBytes = 0;
     while (freedBytes < excessBytes && (world.clients[0] ?? -1) >= leastBytes) freedBytes += world.clients.shift()!;
@@ -32,7 +41,10 @@ function open(policy: string, limitMb: number) {
     pool: { control, keyspaces },
     threads: { giveBack: async () => void world.givings++ },
   } as unknown as ProcessLimitParts['host'];
-  const system = { residentBytes, availableBytes: () => world.hostBytes - residentBytes() };
+  const system = {
+    residentBytes,
+    availableBytes: () => world.hostBytes - residentBytes() - world.sockets.length * mib,
+  };
   const limit = new ProcessLimit({ host, clients: { closeLargest }, system });
   const look = (afterMs = 10): void => {
     world.nowMs += afterMs;
@@ -105,6 +117,30 @@ describe('the limit of the process', () => {
     world.clients = [50 * mib, mib, 1000];
     for (let i = 0; i < 3; i++) look();
     expect([world.clients, world.givings]).toEqual([[mib, 1000], 1]);
+  });
+
+  it('closes small clients only once they have had time to finish, and no idle ones', () => {
+    const { world, look } = open('noeviction', 200);
+    world.clients = [...Array<number>(1024).fill(mib / 16), 1000];
+    look(100);
+    expect(world.clients).toHaveLength(1025);
+    look(200);
+    expect(world.clients).toEqual([...Array<number>(199).fill(mib / 16), 1000]);
+  });
+
+  it('closes clients whose sockets fill the container, and evicts no key for them', () => {
+    const { rig, world, residentBytes, look, write } = open('allkeys-lru', 0);
+    write(10);
+    world.hostBytes = residentBytes() + 100 * mib;
+    const leftOf = (socketCount: number): number => {
+      world.sockets = Array<number>(socketCount).fill(1);
+      look(1000);
+      rig.settle();
+      return world.sockets.length;
+    };
+    expect(leftOf(70)).toBe(70);
+    expect(leftOf(95)).toBeLessThan(70);
+    expect(rig.evictedCount).toBe(0);
   });
 
   it('still serves clients when the data alone is too large', () => {

@@ -1,6 +1,9 @@
 /** What all JSON commands share: their key, path and value arguments, and how a JsonError becomes their reply. */
 import type { Call } from '../../../commands/call/call.ts';
+import { changeMark } from '../../../keyspace/change-mark.ts';
 import { typeOf } from '../../../keyspace/entry.ts';
+import { ArenaFullError } from '../../../memory/arena.ts';
+import { allowance } from '../../../memory/growth.ts';
 import * as general from '../../../protocol/errors.ts';
 import { type Handler, typeNamed } from '../../family-code.ts';
 import { Draft } from '../document/draft.ts';
@@ -20,6 +23,8 @@ export const out = new TextBuffer();
 const budget = { stepsLeft: 0, granted: 0, entry: 0 };
 /** Each path brings the steps of a simple one along. */
 const budgetPerPath = 1024;
+/** An element of a node takes about so many bytes beside its text, with the room into which the node grows. */
+const bytesPerSlot = 24;
 
 export function guarded(handler: Handler): Handler {
   return (call) => {
@@ -93,9 +98,20 @@ export function renewBudget(call: Call): void {
   budget.stepsLeft += 2 * (budget.granted + budgetPerByte * call.spanBytes);
 }
 
-/** Adds the JSON in argument `i` to the draft. */
+/**
+ * Adds the JSON in argument `i` to the draft. Throws ArenaFullError if the process has no room for the draft, or for
+ * the document beside it, unless the command can no longer be refused.
+ */
 export function parseArgument(call: Call, i: number): void {
-  draft.parse(call.bytes, call.offset(i), call.length(i));
+  const length = call.length(i);
+  assureProcessRoom(call, 2 * length);
+  draft.parse(call.bytes, call.offset(i), length);
+  assureProcessRoom(call, draft.length + draft.slotCount * bytesPerSlot);
+}
+
+function assureProcessRoom({ control }: Call, bytes: number): void {
+  const mayRefuse = allowance.pages >= 0 && !allowance.isReserved && !changeMark.isSet;
+  if (mayRefuse && !control.memory.process.fits(bytes)) throw new ArenaFullError(bytes);
 }
 
 /** Returns argument `i` as an integer, which need not be exact beyond 2^53. */

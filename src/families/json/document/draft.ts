@@ -4,6 +4,7 @@
  */
 import { isUtf8 } from 'node:buffer';
 import { INT64_MIN } from '../../../base/int64.ts';
+import { freeBuffer, freedRequestBytesMin } from '../../../base/spare-memory.ts';
 import { latin1 } from '../../../protocol/ascii.ts';
 import { JsonError, notUtf8 } from '../errors.ts';
 import { exactDigits, readDouble, rounded } from './numbers.ts';
@@ -30,6 +31,8 @@ export class Draft extends TextBuffer {
   depth = 0;
   /** The number of containers that have to become nodes. */
   nodeCount = 0;
+  /** The number of elements and members that those containers have. */
+  slotCount = 0;
   /** The form that arrays of numbers get (FPHA), or 0. */
   floatForm = 0;
   /** Whether the text is from a file. It may be deeper then, and its packed arrays open with their form. */
@@ -47,9 +50,10 @@ export class Draft extends TextBuffer {
   #nameCount = 0;
 
   override clear(): void {
+    if (this.bytes.length >= freedRequestBytesMin) freeBuffer(this.bytes);
     super.clear();
     this.depth = 0;
-    this.nodeCount = 0;
+    this.nodeCount = this.slotCount = 0;
     this.floatForm = 0;
     this.isStored = false;
     this.#source = nothing;
@@ -90,8 +94,10 @@ export class Draft extends TextBuffer {
     const nodesBefore = this.nodeCount;
     let form = this.#open(depth, closeArray, 'a list') ? floatForm : 0;
     let outOfRangeAt = 0;
+    let count = 0;
     for (let hasMore = this.#peek() !== closeArray; hasMore; hasMore = this.#separator(closeArray, 'a list')) {
       const element = this.length;
+      count++;
       this.#value(depth, form !== 0 || element - start > textBytesMax);
       if (form === 0) continue;
       this.terminate();
@@ -102,7 +108,7 @@ export class Draft extends TextBuffer {
     this.#pass();
     const isNode = this.nodeCount > nodesBefore || this.length - start > textBytesMax;
     // Numbers before an element of another type were parsed for slots.
-    if (form !== 0 || isNode || (floatForm !== 0 && isNumberAt(this.bytes, start + 1))) this.#makeNode(start, form || Form.array);
+    if (form !== 0 || isNode || (floatForm !== 0 && isNumberAt(this.bytes, start + 1))) this.#makeNode(start, form || Form.array, count);
   }
 
   #object(depth: number): void {
@@ -110,9 +116,11 @@ export class Draft extends TextBuffer {
     const nodesBefore = this.nodeCount;
     const firstName = this.#nameCount;
     let mayRepeat = false;
+    let count = 0;
     for (let hasMore = this.#open(depth, closeObject, 'an object'); hasMore; hasMore = this.#separator(closeObject, 'an object')) {
       if (this.#peek() !== quote) this.#failAtNext('key must be a string');
       this.#string();
+      count++;
       if (this.length - start <= textBytesMax && !this.#addName(firstName)) mayRepeat = true;
       const byte = this.#peek();
       if (byte !== colon) this.#failAtNext(byte === endOfText ? 'EOF while parsing an object' : 'expected `:`');
@@ -122,7 +130,7 @@ export class Draft extends TextBuffer {
     this.#pass();
     this.#nameCount = firstName;
     // A node keeps the first place and the last value of a repeated name.
-    if (mayRepeat || this.nodeCount > nodesBefore || this.length - start > textBytesMax) this.#makeNode(start, Form.object);
+    if (mayRepeat || this.nodeCount > nodesBefore || this.length - start > textBytesMax) this.#makeNode(start, Form.object, count);
   }
 
   /** Records the name that was parsed last. Returns false if the object may have it already. */
@@ -134,8 +142,9 @@ export class Draft extends TextBuffer {
     return true;
   }
 
-  #makeNode(start: number, form: number): void {
+  #makeNode(start: number, form: number, slotCount: number): void {
     this.bytes[start] = form;
+    this.slotCount += slotCount;
     this.nodeCount++;
   }
 

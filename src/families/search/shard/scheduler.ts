@@ -32,6 +32,8 @@ interface Asked {
   readonly askedMs: number;
   readonly formerlyHidden: EvaluationParts['formerlyHidden'];
   readonly spent: { ms: number };
+  /** The last time at which the build of its index was not paused. */
+  movingMs: number;
 }
 
 type Query = Extract<Question, { kind: 'survey' | 'search' | 'tags' }>;
@@ -52,6 +54,8 @@ interface Reading {
 const readingMs = 0.6;
 /** FT.INFO waits so long for an index that is being built, so that the counts of a small one are exact. Then it reports the progress. */
 const figuresWaitMs = 250;
+/** A query waits so long for an index whose build has paused, since eviction may make room. Then it gets OOM. */
+const pausedWaitMs = 1000;
 /** So many vectors take a few milliseconds to compare one by one. */
 const fewVectors = 1000;
 const onePiece: Step = { isOver: true };
@@ -103,7 +107,7 @@ export class Scheduler implements ShardIndexes {
     if (kind === 'forget') return answer({ value: this.#forget() });
     this.#waiting.push({
       question: question as Asked['question'], answer, spent, ticket: keyspace.changedKeys.lastTicket,
-      askedMs: clock.now(), formerlyHidden: hiddenSlots(control),
+      askedMs: clock.now(), movingMs: clock.now(), formerlyHidden: hiddenSlots(control),
     });
   }
 
@@ -194,6 +198,11 @@ export class Scheduler implements ShardIndexes {
     const index = upkeep.indexNamed(name);
     const isBuilt = index === undefined || (index.scannedShare === 1 && index.expiredBy(askedMs) === 0);
     const isBehind = upkeep.isBehind(name, ticket);
+    if (index === undefined || !upkeep.isPaused(index)) asked.movingMs = upkeep.nowMs;
+    if (question.kind !== 'figures' && upkeep.nowMs >= asked.movingMs + pausedWaitMs) {
+      answer({ refusal: oom });
+      return true;
+    }
     if (isBehind || upkeep.isUpdating || !(isBuilt || (question.kind === 'figures' && upkeep.nowMs >= askedMs + figuresWaitMs))) {
       if (upkeep.nowMs < askedMs + waitMs) return false;
       budget.isEarly = isBehind || !isBuilt || upkeep.isChanging(index!);

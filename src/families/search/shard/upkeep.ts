@@ -2,6 +2,9 @@
  * Keeps a shard's indexes in line with the definitions and with the keys: applies changed keys, scans the keys that were there before an
  * index, works on vector graphs, and frees what was dropped. Each method does one small piece.
  * One key is indexed at a time, which takes many pieces if it is large.
+ *
+ * Scans and graphs pause while the process is above its goal (server/process-limit.ts). Further up, new keys are left
+ * to a scan too, while changes and deletions of documents are still applied.
  */
 import { copyOf } from '../../../base/copy-bytes.ts';
 import type { ShardIndexesParts } from '../../../commands/call/indexes.ts';
@@ -74,6 +77,9 @@ export class Upkeep {
   #tidyAtMs = Infinity;
   /** The memory of the records of changed keys that have been applied. */
   #appliedBytes = 0;
+  /** Whether the process was above its goal when the step began, and whether it was above its closing mark. */
+  #isShort = false;
+  #isFull = false;
 
   constructor(parts: ShardIndexesParts, source: Source) {
     this.#parts = parts;
@@ -86,6 +92,11 @@ export class Upkeep {
   /** Whether a key is half indexed, so that no index can be read. */
   get isUpdating(): boolean {
     return this.#update !== undefined;
+  }
+
+  /** Whether the build of an index waits for memory. */
+  isPaused(index: ShardIndex): boolean {
+    return this.#isShort && index.scannedShare < 1;
   }
 
   /** Whether the searches of an index have to pause. */
@@ -140,6 +151,8 @@ export class Upkeep {
     const stored = control.definitions.all;
     if (!this.handover.isCurrent) this.#takeOver();
     this.#turn++;
+    this.#isShort = control.memory.process.exceeds('goalBytes');
+    this.#isFull = this.#isShort && control.memory.process.exceeds('closingBytes');
     const isOutdated = keyspace.changedKeys.takeAll();
     if (clock.uptimeMs() > this.#tidyAtMs) {
       this.#tidyAtMs = Infinity;
@@ -197,7 +210,7 @@ export class Upkeep {
     }
     const indexes = this.#kept.map(({ index }) => index).filter((index) => index.covers(key));
     if (indexes.some((index) => this.#isHeld(index))) return false;
-    this.#begin(indexes, key, changedKeys.orderOf(record));
+    this.#begin(this.#isFull ? this.#leaveToScans(indexes, key) : indexes, key, changedKeys.orderOf(record));
     // The key is noted again if it changes while it is being indexed.
     const { usedBytes } = arena;
     changedKeys.removeBehind(previous);
@@ -221,7 +234,7 @@ export class Upkeep {
       const key = { slot: documents.word(document, DocumentWord.slot), bytes: documents.arena.u8, offset: documents.keyOffset(document), length: documents.keyLength(document) };
       return this.#begin([index], key, documents.fact(document, Fact.age));
     }
-    for (let i = 0; i < this.#kept.length; i++) {
+    for (let i = 0; i < this.#kept.length && !this.#isShort; i++) {
       const { index, scan } = this.#kept[(this.#turn + i) % this.#kept.length]!;
       if (index.scannedShare === 1) continue;
       const key = this.#nextLacking(index, scan);
@@ -235,7 +248,7 @@ export class Upkeep {
     if (this.isUpdating) return false;
     if (this.#freeDropped()) return true;
     const work = (kept: Kept): boolean => this.#mayWorkOnGraphs(kept) && kept.graphs.some((graph) => graph.work());
-    if (!hasKeysToIndex && this.#kept.some(work)) return true;
+    if (!hasKeysToIndex && !this.#isShort && this.#kept.some(work)) return true;
     this.#compaction.consider(() => this.#kept.map(({ index }) => index));
     return this.#compaction.work((index) => this.#mayMove(index));
   }
@@ -267,6 +280,18 @@ export class Upkeep {
       if (graph !== undefined && this.#mayWorkOnGraphs(kept) && graph.work() && !graph.isAtFile) return true;
     }
     return false;
+  }
+
+  /** Has the indexes that lack an existing key scan anew, and returns the others. */
+  #leaveToScans(indexes: readonly ShardIndex[], { slot, bytes, offset, length }: Key): readonly ShardIndex[] {
+    if (this.#parts.keyspace.find(0, slot, bytes, offset, length) === 0) return indexes;
+    const lacking = indexes.filter((index) => index.find(bytes, offset, length) === 0);
+    for (const { index, scan } of this.#kept) {
+      if (!lacking.includes(index)) continue;
+      index.scannedShare = 0;
+      Object.assign(scan, { slot: -1, position: scanEnd, keys: [] });
+    }
+    return indexes.filter((index) => !lacking.includes(index));
   }
 
   #freeDropped(): boolean {

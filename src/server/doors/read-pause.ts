@@ -1,0 +1,79 @@
+/**
+ * Stops a door reading from its clients while their buffers fill the process. A door can read more between two looks
+ * of server/process-limit.ts than the reserve holds, so it measures for itself.
+ *
+ * Above the goal, only clients in the middle of a command or a transaction are read, since they free memory when they
+ * finish. Above the closing mark nobody is. The main thread closes clients if that does not help.
+ */
+import { dropSpareMemory } from '../../base/spare-memory.ts';
+import { processResidentBytes } from '../../base/system-memory.ts';
+import { Figure } from '../../channel/door-figures.ts';
+import { clientBytes } from '../../commands/connection/client-line.ts';
+import type { Session } from '../../door/clients/session.ts';
+import { countsForLimit } from './client-figures.ts';
+import type { DoorNode } from './door-node.ts';
+
+const pollMs = 10;
+/** Clients are read again after this time, in case the memory is held by some that cannot be closed. */
+const pauseMsMax = 1000;
+/** A door whose clients hold less is not the cause, and goes on reading. */
+const heldBytesMin = 2 ** 20;
+
+type Surroundings = Pick<DoorNode, 'clock' | 'door' | 'pool'>;
+
+export class ReadPause {
+  readonly #node: Surroundings;
+  readonly #residentBytes: () => number;
+  readonly #paused = new Set<Session>();
+  #timer: NodeJS.Timeout | undefined;
+  #untilMs = 0;
+
+  constructor(node: Surroundings, residentBytes = processResidentBytes) {
+    this.#node = node;
+    this.#residentBytes = residentBytes;
+  }
+
+  /** Begins or extends a pause if that is due. It executes and closes nothing, so it may be called within a read. */
+  check(): void {
+    if (!this.#pauseIfDue() || this.#timer !== undefined) return;
+    this.#untilMs = this.#node.clock.uptimeMs() + pauseMsMax;
+    this.#timer = setInterval(this.#poll, pollMs).unref();
+  }
+
+  readonly #poll = (): void => {
+    // Pools keep the buffers of clients that have finished or gone.
+    dropSpareMemory();
+    if (this.#node.clock.uptimeMs() < this.#untilMs && this.#pauseIfDue()) return;
+    clearInterval(this.#timer);
+    this.#timer = undefined;
+    for (const { connection } of this.#paused) connection.pause(false);
+    this.#paused.clear();
+  };
+
+  #pauseIfDue(): boolean {
+    const { door, pool } = this.#node;
+    const { figures, memory } = pool.control;
+    const { limitBytes, goalBytes, closingBytes, clientShareBytes, clientBytesMin } = memory.process;
+    const residentBytes = limitBytes === 0 ? 0 : this.#residentBytes();
+    if (residentBytes <= goalBytes) return false;
+    const sessions = [...door.sessions].filter(mayPause);
+    for (const { connection } of sessions) connection.input.releaseIfEmpty();
+    const heldBytes = sessions.reduce((sum, session) => sum + clientBytes(session), 0);
+    const elsewhereBytes = figures.sum(Figure.clientBytes) - figures.ofDoors[door.links.door]![Figure.clientBytes]!;
+    const pausesAll = residentBytes > closingBytes;
+    const toleratedBytes = pausesAll ? clientBytesMin : clientShareBytes;
+    if (heldBytes < heldBytesMin || heldBytes + elsewhereBytes <= toleratedBytes) return false;
+    for (const session of sessions) {
+      const isPaused = pausesAll || (session.connection.input.length === 0 && session.transaction === undefined);
+      session.connection.pause(isPaused);
+      if (isPaused) this.#paused.add(session);
+    }
+    return true;
+  }
+}
+
+/** The links of other nodes go on, and so do clients that CLIENT NO-EVICT protects. */
+function mayPause(session: Session): boolean {
+  const { who, modes, standIn } = session;
+  return countsForLimit(session) && standIn === undefined && !modes.noEvict && !who.isMember && !who.bringsSlots;
+}
