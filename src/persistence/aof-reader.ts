@@ -1,6 +1,6 @@
 /**
  * Reads one append-only file item by item: a command or an annotation line. Memory is bounded by a
- * chunk and the largest command; a value of 512 MB is a command like any other.
+ * chunk and the largest command, apart from a SET or RESTORE of a large value, which comes as `largeKey`.
  *
  *   *<argc>\r\n  then argc times  $<length>\r\n<bytes>\r\n      or      #<annotation>\r\n
  *
@@ -12,11 +12,15 @@
 import { latin1 } from '../protocol/ascii.ts';
 import { endOfFile, FileWindow } from './file-window.ts';
 import type { Files } from './files.ts';
+import { loggedKey, loggedKeyWordsMax } from './logged-key.ts';
 import { DamageError } from './persistence-error.ts';
+import type { FoundKey } from './rdb/found-key.ts';
+import { heldValueBytesMax } from './value-in-file.ts';
 
 export type Item = 'command' | 'annotation' | 'end' | 'torn';
 
 const maxAnnotationBytes = 1024;
+const maxOptionBytes = 20;
 const star = 0x2a;
 const dollar = 0x24;
 const hash = 0x23;
@@ -31,8 +35,12 @@ export class AofReader {
   /** Arguments of the command last read: pairs (offset, length) into `bytes`. */
   index = new Int32Array(64);
   argc = 0;
+  /** The key that the command last read makes, if its value has stayed in the file. The command has no words then. */
+  largeKey: FoundKey | undefined;
   /** File offset of the item last read. */
   itemOffset = 0;
+  /** False for a reader that needs all words of every command. */
+  leavesLargeValues = true;
   protected readonly window: FileWindow;
 
   /** Reads the file at `path` in chunks of `chunkBytes`. Close it after use. */
@@ -83,6 +91,7 @@ export class AofReader {
     const window = this.window;
     window.itemStart = window.at;
     this.itemOffset = window.offset;
+    this.largeKey = undefined;
     if (this.itemOffset >= window.sizeBytes) return 'end';
     try {
       const first = window.byte();
@@ -135,15 +144,15 @@ export class AofReader {
     );
   }
 
-  #command(): Item {
+  #command(heldBytesMax = this.leavesLargeValues ? heldValueBytesMax : maxNumber): Item {
     const argc = this.#number();
     if (argc < 1) this.#bad('a command has at least one argument');
     this.argc = argc;
     const window = this.window;
     let index = this.index;
     for (let i = 0; i < argc; i++) {
-      if (window.byte() !== dollar) this.#bad('an argument starts with $');
-      const length = this.#number();
+      const length = this.#argumentLength();
+      if (length > heldBytesMax && argc <= loggedKeyWordsMax) return this.#largeCommand(i, length);
       if (i * 2 + 2 > index.length) index = this.#growIndex();
       // The offset is relative to the item until the item is complete, since reading more moves it in the buffer.
       index[i * 2] = window.at - window.itemStart;
@@ -154,6 +163,45 @@ export class AofReader {
     }
     for (let i = 0; i < argc; i++) index[i * 2]! += window.itemStart;
     return 'command';
+  }
+
+  /** Goes on with a command whose argument `at` is large. It is read again as a whole unless it makes a key. */
+  #largeCommand(at: number, length: number): Item {
+    const { window, index, path } = this;
+    const wordAt = (i: number): string => latin1(window.bytes, window.itemStart + index[i * 2]!, index[i * 2 + 1]!);
+    const before = Array.from({ length: at }, (_, i) => wordAt(i));
+    const { offset } = window;
+    if (offset + length + 2 > window.sizeBytes) throw endOfFile;
+    window.seek(offset + length);
+    this.#lineEnd();
+    const behind = this.#shortWords(this.argc - at - 1);
+    this.largeKey = behind && loggedKey(before, { path, offset, length }, behind);
+    if (this.largeKey === undefined) {
+      this.seek(this.itemOffset);
+      window.byte();
+      return this.#command(maxNumber);
+    }
+    this.argc = 1;
+    index.fill(0, 0, 2);
+    return 'command';
+  }
+
+  /** Reads so many arguments. Returns undefined at one that is too long for an option. */
+  #shortWords(count: number): string[] | undefined {
+    const words: string[] = [];
+    while (words.length < count) {
+      const length = this.#argumentLength();
+      if (length > maxOptionBytes) return undefined;
+      this.window.skip(length);
+      words.push(latin1(this.window.bytes, this.window.at - length, length));
+      this.#lineEnd();
+    }
+    return words;
+  }
+
+  #argumentLength(): number {
+    if (this.window.byte() !== dollar) this.#bad('an argument starts with $');
+    return this.#number();
   }
 
   #annotation(): Item {

@@ -7,12 +7,14 @@
  * Only the last file may end inside an item or a transaction, and only if `loadTruncated`: `torn`
  * then says where the whole part ends.
  */
+import { keySlot } from '../base/crc16.ts';
 import { ChecksumLine } from '../effects/checksum-line.ts';
 import { AofReader } from './aof-reader.ts';
 import type { Files } from './files.ts';
 import type { KeyLoader, KeyTarget } from './key-loader.ts';
 import type { CheckedEnd } from './log-end.ts';
 import { DamageError, PersistenceError } from './persistence-error.ts';
+import type { FoundKey } from './rdb/found-key.ts';
 import { LeftOut } from './rdb/left-out.ts';
 import { RdbAofReader } from './rdb-aof-reader.ts';
 
@@ -94,6 +96,16 @@ export class AofStream {
 
   get argc(): number {
     return this.#reader.argc;
+  }
+
+  /** Returns the key that the command last read makes, if its value has stayed in the file. It has no words then. */
+  largeKey(): FoundKey | undefined {
+    const found = this.#reader.largeKey;
+    if (found === undefined) return undefined;
+    found.db = this.db;
+    found.slot = keySlot(found.key, found.keyAt, found.keyBytes);
+    found.offset = this.offset;
+    return found;
   }
 
   /** The bytes of the command last read, as a client would send it; valid until the next call. */
@@ -289,8 +301,11 @@ export class AofStream {
     const path = this.#paths[fileIndex]!;
     const { chunkBytes } = this.#options;
     const reader = new AofReader(this.#files, path, chunkBytes);
-    if (!RdbAofReader.begins(reader)) return reader;
-    reader.close();
-    return new RdbAofReader(this.#files, path, { leftOut: this.leftOut, chunkBytes });
+    const isRdb = RdbAofReader.begins(reader);
+    if (isRdb) reader.close();
+    const chosen = isRdb ? new RdbAofReader(this.#files, path, { leftOut: this.leftOut, chunkBytes }) : reader;
+    // The commands of other servers' files are executed as requests.
+    chosen.leavesLargeValues = this.#options.leftOut === undefined;
+    return chosen;
   }
 }

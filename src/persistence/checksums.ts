@@ -35,13 +35,13 @@ export function checkFile(files: Files, { path, manifestPath, checksum }: FileCh
   throw new DamageError(`${path} is damaged: ${reason}`, `Bring it back from a copy. To load it as it is, delete the last line of ${manifestPath}`);
 }
 
-/** Whether an RDB file ends with a checksum that is not its own. */
-export function hasWrongRdbChecksum(files: Files, path: string): boolean {
-  const end = sizeOfFile(files, path) - 8;
-  if (end < 0) return true;
+/** Whether an RDB file, or a payload at `start` of a file, ends with a checksum that is not its own. */
+export function hasWrongRdbChecksum(files: Files, path: string, start = 0, length = sizeOfFile(files, path)): boolean {
+  const end = start + length - 8;
+  if (end < start) return true;
   const crc = new Crc64();
-  for (const { bytes } of chunksOf(files, path, 0, end)) crc.update(bytes, 0, bytes.length);
-  const stated = Buffer.concat(Array.from(chunksOf(files, path, end), ({ bytes }) => Buffer.from(bytes)));
+  for (const { bytes } of chunksOf(files, path, start, end)) crc.update(bytes, 0, bytes.length);
+  const stated = Buffer.concat(Array.from(chunksOf(files, path, end, end + 8), ({ bytes }) => Buffer.from(bytes)));
   return stated.readBigInt64LE() !== 0n && (stated.readInt32LE(0) !== crc.low || stated.readInt32LE(4) !== crc.high);
 }
 

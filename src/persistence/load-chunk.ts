@@ -8,14 +8,17 @@
  *   effect   int32 [3] the number of arguments   [4] slot; then the arguments' offsets and lengths, and their bytes
  *   flush    int32 [3] modulus   [4] residue; for a swap also [5] the other database
  *
+ * A value that is still in its file is represented by its ValueInFile, as `v8.serialize` writes that.
  * A record is named by its offset in units of 8 bytes.
  */
 import { loadSectionsMax, loadStepBytes } from '../base/capacities.ts';
 import { copyBytes, copyOf } from '../base/copy-bytes.ts';
+import { v8 } from '../base/lazy-modules.ts';
 import { shrinkRing } from '../base/system-memory.ts';
 import { WordCopier } from '../base/word-copier.ts';
 import { FoundKey } from './rdb/found-key.ts';
 import type { Effect, ReplayTarget } from './recovery.ts';
+import type { ValueInFile } from './value-in-file.ts';
 
 /** Plain data and shared memory. */
 export interface Chunk {
@@ -37,9 +40,9 @@ const KeyWord = { slot: 3, rdbType: 4, keyBytes: 5, frequency: 6, flags: 7 } as 
 const KeyFloat = { valueBytes: 4, idleSeconds: 5, offset: 6, expiresAt: 7 } as const;
 const EffectWord = { argc: 3, slot: 4, index: 5 } as const;
 const SlotsWord = { modulus: 3, residue: 4, otherDb: 5 } as const;
-const Flag = { isBlessed: 1, hasInt64Expiry: 2 } as const;
+const Flag = { isBlessed: 1, hasInt64Expiry: 2, isInFile: 4 } as const;
 const keyHeadBytes = 64;
-/** A chunk has room for this much more than it is meant to take, so that only a large value makes it grow. */
+/** A chunk has room for this much more than it is meant to take, so that only a large record makes it grow. */
 export const slackBytes: number = 2 * 2 ** 20;
 const copiedBytesMax = 2 ** 30;
 /** So many keys are looked up together. */
@@ -105,8 +108,9 @@ export class ChunkWriter implements ReplayTarget {
   }
 
   put(found: FoundKey): void {
-    const { keyBytes, expiresAt } = found;
-    const valueBytes = found.end - found.valueAt;
+    const { keyBytes, expiresAt, inFile } = found;
+    const place = inFile === undefined ? undefined : v8().serialize(inFile);
+    const valueBytes = place === undefined ? found.end - found.valueAt : place.length;
     const record = this.#add(found.slot % this.#firsts.length, Kind.key, found.db, keyHeadBytes + keyBytes + valueBytes);
     const { i32, f64 } = this.#views;
     i32[record * 2 + KeyWord.slot] = found.slot;
@@ -120,6 +124,13 @@ export class ChunkWriter implements ReplayTarget {
     if (typeof expiresAt === 'bigint') this.#views.int64ExpiryOf(record)[0] = expiresAt;
     else f64[record + KeyFloat.expiresAt] = expiresAt;
     const keyAt = record * 8 + keyHeadBytes;
+    if (place !== undefined) {
+      i32[record * 2 + KeyWord.flags]! |= Flag.isInFile;
+      // The value counts towards the chunk's size, so that it is stored while the reader goes on.
+      this.#fullBytes = Math.max(0, this.#fullBytes - inFile!.length);
+      this.#copy(keyAt, found.key, found.keyAt, keyBytes);
+      return this.#copy(keyAt + keyBytes, place, 0, valueBytes);
+    }
     if (found.key === found.value) return this.#copy(keyAt, found.key, found.keyAt, keyBytes + valueBytes);
     this.#copy(keyAt, found.key, found.keyAt, keyBytes);
     return this.#copy(keyAt + keyBytes, found.value, found.valueAt, valueBytes);
@@ -236,7 +247,7 @@ export class ChunkReader {
       const at = record * 2;
       if (i32[at + Word.kind] === Kind.key) {
         prefetch.add(i32[at + Word.db]!, i32[at + KeyWord.slot]!, u8, record * 8 + keyHeadBytes, i32[at + KeyWord.keyBytes]!);
-        bytes += f64[record + KeyFloat.valueBytes]!;
+        bytes += (i32[at + KeyWord.flags]! & Flag.isInFile) === 0 ? f64[record + KeyFloat.valueBytes]! : loadStepBytes;
       }
       record = i32[at + Word.next]!;
     }
@@ -262,6 +273,7 @@ export class ChunkReader {
     found.keyBytes = i32[record * 2 + KeyWord.keyBytes]!;
     found.valueAt = found.keyAt + found.keyBytes;
     found.end = found.valueAt + Math.trunc(f64[record + KeyFloat.valueBytes]!);
+    found.inFile = (flags & Flag.isInFile) === 0 ? undefined : placeOf(found);
     return found;
   }
 
@@ -278,4 +290,8 @@ export class ChunkReader {
     for (let i = 0; i < effect.argc * 2; i++) effect.index[i] = i32[at + EffectWord.index + i]!;
     return kind === Kind.functions ? target.changeFunctions(effect) : target.apply(effect, i32[at + EffectWord.slot]!);
   }
+}
+
+function placeOf({ value, valueAt, end }: FoundKey): ValueInFile {
+  return v8().deserialize(copyOf(value, valueAt, end)) as ValueInFile;
 }

@@ -55,6 +55,7 @@ export class DumpLoad {
   constructor(files: Files, { path, origin, skipsUnreadable, nowMs }: DumpPlan, target: KeyTarget) {
     this.#window = new FileWindow(files, path);
     this.#file = new RdbFile(this.#window, origin, new LeftOut(skipsUnreadable));
+    this.#file.leavesLargeValues = true;
     this.#keys = new KeyLoader(this.#file, this.#window, target, nowMs);
   }
 

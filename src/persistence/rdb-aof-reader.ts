@@ -6,6 +6,7 @@
 import { AofReader, type Item } from './aof-reader.ts';
 import type { Files } from './files.ts';
 import { KeyLoader, type KeyTarget } from './key-loader.ts';
+import { FoundKey } from './rdb/found-key.ts';
 import { commandsOfDefinitions } from './rdb/index-definitions.ts';
 import type { LeftOut } from './rdb/left-out.ts';
 import { RdbFile, type RdbKey } from './rdb/rdb-file.ts';
@@ -43,6 +44,7 @@ export class RdbAofReader extends AofReader {
   }
 
   keyLoader(target: KeyTarget): KeyLoader {
+    this.#keys.leavesLargeValues = true;
     return new KeyLoader(this.#keys, this.window, target);
   }
 
@@ -61,6 +63,7 @@ export class RdbAofReader extends AofReader {
   override next(): Item {
     if (this.#isPastKeys) return super.next();
     this.itemOffset = this.offset;
+    this.largeKey = undefined;
     if (this.#unblessed !== undefined) {
       const key = this.#unblessed;
       this.#unblessed = undefined;
@@ -87,6 +90,10 @@ export class RdbAofReader extends AofReader {
     }
     this.#held = undefined;
     if (found?.isBlessed === true) this.#unblessed = found.key;
+    if (found?.inFile !== undefined) {
+      (this.largeKey = new FoundKey()).take(found);
+      return this.#make('');
+    }
     if (found !== undefined) return this.#make('RESTORE', found.key, String(found.expiresAt), found.payload, 'REPLACE', 'ABSTTL', ...useWords(found));
     this.#made = undefined;
     this.#isPastKeys = !this.#keys.isAtCommand;

@@ -153,7 +153,7 @@ export class LogLoad {
     this.#stream.close();
   }
 
-  /** A base has only keys of the shard that wrote it. */
+  /** A log has only keys of the shard that wrote it. */
   #put(found: FoundKey): void {
     if (found.slot % this.#logCount !== this.#log) throw this.#misplaced(this.#stream.path, found.offset, found.slot % this.#logCount);
     this.#isEmpty = false;
@@ -162,6 +162,11 @@ export class LogLoad {
 
   /** Applies the command that `stream` has just read. */
   #apply(stream: AofStream): void {
+    const found = stream.largeKey();
+    if (found !== undefined) {
+      if (stream.transaction === undefined || found.slot % this.#logCount === this.#log) this.#put(found);
+      return;
+    }
     if (this.#applyToAll(stream)) return;
     const { bytes, index } = stream;
     const key = this.#keyArgument(stream);

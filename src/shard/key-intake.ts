@@ -11,6 +11,7 @@ import { setAccessClock } from '../keyspace/entry.ts';
 import { clockOfFrequency, clockOfSecond } from '../keyspace/access-clock.ts';
 import { KeysAhead } from '../keyspace/keys-ahead.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
+import { diskFiles } from '../persistence/files.ts';
 import type { KeyTarget } from '../persistence/key-loader.ts';
 import type { KeyPrefetch } from '../persistence/load-chunk.ts';
 import { expectDatabase, type StorePlan } from '../persistence/load-dump.ts';
@@ -18,6 +19,7 @@ import { BadFormatError } from '../persistence/rdb/bad-format.ts';
 import type { FoundKey } from '../persistence/rdb/found-key.ts';
 import { damagedValue, type KeyUse } from '../persistence/rdb/rdb-file.ts';
 import { RdbReader } from '../persistence/rdb/rdb-reader.ts';
+import { restoreFromFile } from '../persistence/rdb/restore-from-file.ts';
 import { readValue, type RestoreTarget } from '../persistence/rdb/value-codec.ts';
 
 export interface KeyCounts {
@@ -72,7 +74,8 @@ export class KeyIntake implements KeyTarget, KeyPrefetch {
     } catch (error) {
       if (!(error instanceof BadFormatError)) throw error;
       const { db, key, keyAt, keyBytes, offset } = found;
-      if (!this.#plan.skipsUnreadable) throw damagedValue(error, { db, key: copyOf(key, keyAt, keyAt + keyBytes) }, { ...this.#plan, offset });
+      const name = { db, key: copyOf(key, keyAt, keyAt + keyBytes) };
+      if (!this.#plan.skipsUnreadable) throw damagedValue(error, name, { ...this.#plan, ...found.inFile, offset });
       this.counts.damagedCount++;
     }
     this.#afterEach();
@@ -88,7 +91,11 @@ export class KeyIntake implements KeyTarget, KeyPrefetch {
     target.keyBytes = found.keyBytes;
     target.expiry = found.expiresAt === 0 ? 'none' : found.expiresAt;
     target.old = keyspace.find(db, found.slot, found.key, found.keyAt, found.keyBytes);
-    const entry = readValue(reader.pointAt(found.value, found.valueAt, found.end), found.rdbType, target);
+    const { inFile, rdbType } = found;
+    if (inFile?.keepsExpiry === true) target.expiry = 'keep';
+    const entry = inFile === undefined
+      ? readValue(reader.pointAt(found.value, found.valueAt, found.end), rdbType, target)
+      : restoreFromFile(diskFiles, inFile, rdbType, target);
     if (entry === 0) return this.#call.stats.add(Counter.emptyValues, 1);
     setAccessClock(keyspace.arena, entry, this.#clockOf(found.db, found));
     if (found.isBlessed) keyspace.blessings.set(db, entry, true);

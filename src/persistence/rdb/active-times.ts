@@ -38,12 +38,12 @@ export function setActiveTimes(keyspace: Keyspace, entry: number, times: readonl
 
 /** Takes the rest of a payload for the times of the stream that was made of it, if it has their form. */
 export function readActiveTimes(reader: RdbReader, keyspace: Keyspace, entry: number): void {
-  const rest = Buffer.from(reader.bytes.subarray(reader.pos, reader.end));
+  const { offset, leftBytes } = reader;
   const count = timeWords(keyspace, entry).length;
-  if (rest.length !== timesAt + count * timeBytes || rest[0] !== timesMark) return;
-  if (rest.readBigInt64LE(1) !== BigInt(count)) return;
-  setActiveTimes(keyspace, entry, splitColdRecord(rest).times);
-  reader.pos = reader.end;
+  if (leftBytes !== timesAt + count * timeBytes || reader.peek() !== timesMark) return;
+  const rest = Buffer.from(reader.raw(leftBytes));
+  if (rest.readBigInt64LE(1) === BigInt(count)) setActiveTimes(keyspace, entry, splitColdRecord(rest).times);
+  else reader.seek(offset);
 }
 
 /** Writes nothing without times. */

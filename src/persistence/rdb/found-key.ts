@@ -5,6 +5,7 @@
  *   [252 <expiry, 8 bytes>]  [248 <seconds without a use> | 249 <how often it is used>]  <type>  <key>  <value>
  */
 import { uint32Range } from '../../base/uint32-range.ts';
+import type { ValueInFile } from '../value-in-file.ts';
 import { BadFormatError } from './bad-format.ts';
 import { type KeyUse, Opcode, type RdbKey } from './rdb-file.ts';
 import { RdbReader } from './rdb-reader.ts';
@@ -32,6 +33,8 @@ export class FoundKey implements KeyUse {
   value: Uint8Array = nothing;
   valueAt = 0;
   end = 0;
+  /** Stands in place of those bytes for a large value. */
+  inFile: ValueInFile | undefined;
   /** The file offset behind the value, for error messages. */
   offset = 0;
   readonly #reader = new RdbReader(nothing, 0, 0);
@@ -47,18 +50,23 @@ export class FoundKey implements KeyUse {
   }
 
   /** Takes a key that was read in the slower way. */
-  take({ key, expiresAt, idleSeconds, frequency, isBlessed, payload }: RdbKey): void {
-    this.expiresAt = expiresAt <= Number.MAX_SAFE_INTEGER ? Number(expiresAt) : expiresAt;
+  take({ key, expiresAt, idleSeconds, frequency, isBlessed, payload, inFile }: RdbKey): void {
+    this.name(key, expiresAt);
     this.idleSeconds = idleSeconds;
     this.frequency = frequency;
     this.isBlessed = isBlessed;
-    this.key = key;
-    this.keyAt = 0;
-    this.keyBytes = key.length;
+    this.inFile = inFile;
     this.value = payload;
     this.valueAt = 1;
     this.end = payload.length - footerBytes;
     this.rdbType = rdbTypeOf(payload[0]!, payload.readUInt16LE(this.end) >= valkeyVersionMin);
+  }
+
+  name(key: Uint8Array, expiresAt: bigint): void {
+    this.key = key;
+    this.keyAt = 0;
+    this.keyBytes = key.length;
+    this.expiresAt = expiresAt <= Number.MAX_SAFE_INTEGER ? Number(expiresAt) : expiresAt;
   }
 
   #read(reader: RdbReader, isValkey: boolean): boolean {
@@ -74,6 +82,7 @@ export class FoundKey implements KeyUse {
     this.idleSeconds = type === Opcode.idle ? reader.count() : undefined;
     this.frequency = type === Opcode.frequency ? reader.byte() : undefined;
     this.isBlessed = false;
+    this.inFile = undefined;
     if (type === Opcode.idle || type === Opcode.frequency) type = reader.byte();
     this.rdbType = rdbTypeOf(type, isValkey);
     const shape = valueShapes.get(this.rdbType);

@@ -62,31 +62,27 @@ end`;
 
 let program: WasmProgram<{ expand(length: number, kept: number): number }> | undefined;
 
-/** Returns the `outBytes` bytes that `length` bytes from `offset` on stand for. Throws BadFormatError. */
-export function decompressLzf(bytes: Uint8Array, offset: number, length: number, outBytes: number): Uint8Array {
-  const out = new Uint8Array(outBytes);
-  decompressLzfInto(out, outBytes, bytes, offset, offset + length);
-  return out;
+/** Compressed bytes, of which `need` brings the next ones into `bytes`, from `pos` on. */
+export interface LzfInput {
+  readonly bytes: Uint8Array;
+  pos: number;
+  need(count: number): void;
 }
 
-/** Decompresses the bytes from `start` to `end` into the first `outBytes` bytes of `out`. Throws BadFormatError. */
-export function decompressLzfInto(
-  out: Uint8Array,
-  outBytes: number,
-  bytes: Uint8Array,
-  start: number,
-  end: number,
-): void {
+/** Decompresses the next `length` bytes of `input` into the first `outBytes` bytes of `out`. Throws BadFormatError. */
+export function decompressLzfInto(out: Uint8Array, outBytes: number, input: LzfInput, length: number): void {
   const { functions, u8, i32 } = (program ??= loadWasm(code, outputAt + windowBytes + slackBytes));
   let to = 0;
-  for (let at = start; at < end;) {
+  for (let left = length; left > 0; left -= i32[0]!) {
     const keptBytes = Math.min(to, distanceMax);
+    const inputBytes = Math.min(left, windowBytes + literalsMax);
+    input.need(inputBytes);
     copyBytes(u8, outputAt, out, to - keptBytes, keptBytes);
-    copyBytes(u8, inputAt, bytes, at, Math.min(end - at, windowBytes + literalsMax));
-    const count = functions.expand(Math.min(end - at, windowBytes), keptBytes) - keptBytes;
+    copyBytes(u8, inputAt, input.bytes, input.pos, inputBytes);
+    const count = functions.expand(Math.min(left, windowBytes), keptBytes) - keptBytes;
     expectFormat(count > 0, 'a compressed reference is within bounds');
-    at += i32[0]!;
-    expectFormat(at <= end && to + count <= outBytes, 'compressed bytes are within bounds');
+    expectFormat(i32[0]! <= left && to + count <= outBytes, 'compressed bytes are within bounds');
+    input.pos += i32[0]!;
     copyBytes(out, to, u8, outputAt + keptBytes, count);
     to += count;
   }

@@ -10,6 +10,7 @@
 import { quoteWord } from '../../base/words.ts';
 import type { StoredDefinition } from '../../channel/definition-store.ts';
 import type { FileWindow } from '../file-window.ts';
+import { heldValueBytesMax, type ValueInFile } from '../value-in-file.ts';
 import { Crc64 } from './crc64.ts';
 import { codecOfModule } from './family-codec.ts';
 import type { BadFormatError } from './bad-format.ts';
@@ -84,6 +85,8 @@ export interface RdbKey extends RdbKeyName, KeyUse {
   readonly isBlessed: boolean;
   /** The value as DUMP gives it. */
   readonly payload: Buffer;
+  /** Given for a value that was left in the file. The payload then has only the type and the version. */
+  readonly inFile?: ValueInFile | undefined;
 }
 
 /** Another way out than to delete keys. */
@@ -96,6 +99,8 @@ export class RdbFile {
    * while it is sent. Whoever reads the command can go on with `next`.
    */
   isAtCommand = false;
+  /** Whether large values stay in the file, for a reader that stores them. */
+  leavesLargeValues = false;
   readonly #window: FileWindow;
   readonly #scanner: RdbScanner;
   readonly #checksum = new Crc64();
@@ -296,15 +301,18 @@ export class RdbFile {
     if (rdbType === RdbType.module) return this.#readModuleValue(name, isWanted);
     const shape = valueShapes.get(rdbType);
     if (shape === undefined) throw scanner.unsupported(`${named(name)} has a type that this version does not know (${type})`, 'delete such keys');
-    if (!isWanted(name)) {
-      scanner.skip(shape);
-      return undefined;
-    }
-    const times = (rdbType === RdbType.streamListpacks2 ? this.#activeTimes : undefined) ?? [];
-    const payload = scanner.copy(shape, 1, times.length + FOOTER_BYTES);
+    const { path, offset } = this.#window;
+    scanner.skip(shape);
+    if (!isWanted(name)) return undefined;
+    const length = this.#window.offset - offset;
+    const activeTimes = rdbType === RdbType.streamListpacks2 ? this.#activeTimes : undefined;
+    const isLeft = this.leavesLargeValues && length > heldValueBytesMax;
+    const inFile = isLeft ? { path, offset, length, form: 'value' as const, activeTimes } : undefined;
+    const times = (isLeft ? undefined : activeTimes) ?? [];
+    const payload = scanner.copyFrom(isLeft ? offset + length : offset, 1, times.length + FOOTER_BYTES);
     payload.set(times, payload.length - times.length - FOOTER_BYTES);
     payload[0] = typeByte(rdbType, rdbType >= valkeyTypes);
-    return { ...name, ...this.#notes, payload: this.#sealed(payload, payloadVersion(rdbType, this.#version)) };
+    return { ...name, ...this.#notes, inFile, payload: this.#sealed(payload, payloadVersion(rdbType, this.#version)) };
   }
 
   #readModuleValue(name: RdbKeyName, isWanted: (name: RdbKeyName) => boolean): RdbKey | undefined {

@@ -49,16 +49,21 @@ export class RdbScanner implements ShapeSource {
     skipParts(this, parts);
   }
 
-  /** A copy of the bytes of some parts, with room before and behind them. */
-  copy(parts: readonly ShapePart[], roomBefore = 0, roomBehind = 0): Buffer {
-    return this.copyWith(() => this.skip(parts), roomBefore, roomBehind);
+  /** A copy of the bytes of some parts. */
+  copy(parts: readonly ShapePart[]): Buffer {
+    return this.copyWith(() => this.skip(parts), 0, 0);
   }
 
   /** A copy of the bytes that `skip` reads past, with room before and behind them. */
   copyWith(skip: () => void, roomBefore: number, roomBehind: number): Buffer {
-    const { window } = this;
-    const from = window.offset;
+    const from = this.window.offset;
     skip();
+    return this.copyFrom(from, roomBefore, roomBehind);
+  }
+
+  /** A copy of the bytes that have been passed since the file offset `from`, with room before and behind them. */
+  copyFrom(from: number, roomBefore: number, roomBehind: number): Buffer {
+    const { window } = this;
     const copied = Buffer.allocUnsafe(roomBefore + window.offset - from + roomBehind);
     window.copyPassed(from, copied, roomBefore);
     return copied;

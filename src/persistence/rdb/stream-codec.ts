@@ -96,11 +96,11 @@ const nodeId = new StreamId();
 const lastId = new StreamId();
 
 function readNodes(reader: RdbReader, streams: Streams, head: number): void {
-  const start = reader.pos;
+  const start = reader.offset;
   if (linkNodes(reader, streams, head)) return;
   for (let node = streams.firstNode(head); node !== 0; node = streams.firstNode(head)) streams.removeNode(head, node);
   reader.isMended = true;
-  reader.pos = start;
+  reader.seek(start);
   readEntries(reader, streams, head);
 }
 

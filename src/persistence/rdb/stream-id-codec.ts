@@ -37,5 +37,6 @@ export function readId(reader: RdbReader, out: StreamId): void {
 
 /** Reads an id of 16 bytes. */
 export function readIdBytes(reader: RdbReader, out: StreamId): void {
-  out.loadBytes(reader.bytes, reader.skipBytes(ID_BYTES));
+  const at = reader.skipBytes(ID_BYTES);
+  out.loadBytes(reader.bytes, at);
 }

@@ -25,10 +25,10 @@ export function readEntries(reader: RdbReader, streams: Streams, head: number): 
   for (let left = reader.count(); left > 0; left--) {
     const id = new StreamId();
     id.loadBytes(reader.string(), 0);
-    places.push({ id, at: reader.pos });
+    places.push({ id, at: reader.offset });
     reader.readText();
   }
-  const end = reader.pos;
+  const end = reader.offset;
   places.sort((a, b) => a.id.compare(b.id));
   let waiting: Entry[] = [];
   for (const [i, { id, at }] of places.entries()) {
@@ -38,11 +38,11 @@ export function readEntries(reader: RdbReader, streams: Streams, head: number): 
       addAll(streams, head, waiting);
       waiting = [];
     }
-    reader.pos = at;
+    reader.seek(at);
     waiting.push(...entriesOf(reader.listpack(), id));
   }
   addAll(streams, head, waiting);
-  reader.pos = end;
+  reader.seek(end);
 }
 
 function entriesOf(listpack: Uint8Array, nodeId: StreamId): Entry[] {

@@ -36,23 +36,16 @@ import { streamCodec } from './stream-codec.ts';
 import type { TypeCodec } from './type-codec.ts';
 import { skipParts, valueShapes } from './value-shapes.ts';
 
-const codecs: readonly TypeCodec[] = [
-  listCodec,
-  sortedSetCodec,
-  setCodec,
-  streamCodec,
-  hashCodec,
-  ...keptCodecs,
-  ...familyCodecs,
-];
+const coreCodecs: readonly TypeCodec[] = [listCodec, sortedSetCodec, setCodec, streamCodec, hashCodec];
+const codecs: readonly TypeCodec[] = [...coreCodecs, ...keptCodecs, ...familyCodecs];
 const writers = new Map(codecs.map((codec) => [codec.type, codec]));
 const readers = new Map(codecs.flatMap((codec) => codec.rdbTypes.map((rdbType) => [rdbType, codec] as const)));
 
 /** The version that payloads are written with: that of redis-server 7.0, so that it restores what we dump. */
 const WRITTEN_VERSION = 10;
 /** The newest version that is read, which is Valkey 10's. Types that are not known are refused one by one. */
-const READ_VERSION_MAX = 82;
-const FOOTER_BYTES = 10;
+export const READ_VERSION_MAX = 82;
+export const FOOTER_BYTES = 10;
 const CHECKSUM_BYTES = 8;
 const STRING_BYTES_MAX = 2 ** 29;
 
@@ -260,6 +253,11 @@ export function restorePayload(bytes: Uint8Array, offset: number, length: number
 export function restoreValue(value: Uint8Array, target: RestoreTarget): number {
   const reader = new RdbReader(value, 0, value.length, true);
   return readValue(reader, rdbTypeOf(reader.byte(), false), target);
+}
+
+/** Whether it is a list, set, hash, sorted set or stream. Only their codecs can use a reader that has a source. */
+export function isCoreType(rdbType: number): boolean {
+  return coreCodecs.some(({ rdbTypes }) => rdbTypes.includes(rdbType));
 }
 
 const restored = new NewString();

@@ -4,9 +4,10 @@
  * The main thread only passes the orders on.
  */
 import { loadShareBytes } from '../../base/capacities.ts';
-import { type Chunk, releaseChunk, type Section, slackBytes } from '../../persistence/load-chunk.ts';
+import { type Chunk, ChunkWriter, releaseChunk, type Section, slackBytes } from '../../persistence/load-chunk.ts';
 import type { DumpReport, StorePlan } from '../../persistence/load-dump.ts';
 import { PersistenceError } from '../../persistence/persistence-error.ts';
+import type { FoundKey } from '../../persistence/rdb/found-key.ts';
 import type { LogReport } from '../../persistence/recovery.ts';
 import { encodeWords } from '../../protocol/encode-request.ts';
 import type { LoadSource, ReadOutcome } from '../../persistence/chunk-reading.ts';
@@ -75,6 +76,15 @@ export class ParallelLoad {
     }
     if (this.#failure !== undefined) throw this.#failure.error;
     return outcome.report as Report;
+  }
+
+  /** Has one key stored. Throws PersistenceError. */
+  async put(found: FoundKey): Promise<void> {
+    const writer = new ChunkWriter(this.#stored.length);
+    writer.begin(new SharedArrayBuffer(2 * slackBytes));
+    writer.put(found);
+    await this.#store(writer.end(), 0);
+    if (this.#failure !== undefined) throw this.#failure.error;
   }
 
   #store(chunk: Chunk, fileBytes: number): Promise<unknown> {

@@ -104,12 +104,39 @@ describe('an AOF reader', () => {
 
   test('reads a value much larger than its chunk and shrinks again', () => {
     const value = Buffer.alloc(3_000_000, 'v');
-    const reader = reading(Buffer.concat([respCommand('SET', 'a', value), ...Array.from({ length: 100 }, () => aof('SET b 1'))]), 1024);
+    const reader = reading(Buffer.concat([respCommand('APPEND', 'a', value), ...Array.from({ length: 100 }, () => aof('SET b 1'))]), 1024);
     expect(reader.next()).toBe('command');
     expect(reader.index[5]).toBe(value.length);
     expect(Buffer.from(reader.bytes.subarray(reader.index[4], reader.index[4]! + value.length)).equals(value)).toBe(true);
     expect(readAll(reader).commands).toHaveLength(100);
     expect(reader.bytes.length).toBeLessThan(5000);
+  });
+
+  const large = Buffer.alloc(1_100_000, 'v');
+
+  test.each([
+    ['SET a', '', { expiresAt: 0, inFile: { form: 'string', keepsExpiry: false } }],
+    ['set a', 'pxat 17', { expiresAt: 17, inFile: { form: 'string', keepsExpiry: false } }],
+    ['SET a', 'KEEPTTL', { inFile: { form: 'string', keepsExpiry: true } }],
+    ['RESTORE a 9223372036854775807', 'REPLACE ABSTTL', { expiresAt: 2n ** 63n - 1n, inFile: { form: 'payload' } }],
+  ])('leaves the large value of %s … %s in the file', (before, behind, key) => {
+    const command = respCommand(...before.split(' '), large, ...behind.split(' ').filter(Boolean));
+    const reader = reading(Buffer.concat([command, aof('SET b 1')]), 1024);
+    expect(reader.next()).toBe('command');
+    expect(reader.largeKey).toMatchObject({ ...key, key: Buffer.from('a') });
+    expect(reader.largeKey!.inFile).toMatchObject({ path, offset: command.indexOf('vvv'), length: large.length });
+    expect(reader.bytes.length).toBe(1024);
+    expect([reader.next(), reader.argument(1), reader.largeKey]).toEqual(['command', 'b', undefined]);
+    for (const end of [1000, large.length, command.length - 3, command.length - 1]) {
+      expect(readAll(reading(command.subarray(0, end)))).toEqual({ commands: [], last: 'torn', offset: 0 });
+    }
+  });
+
+  test.each([
+    ['SET a', 'NX'], ['SET a', 'PXAT 0'], ['RESTORE a 5', 'REPLACE'], ['RESTORE a -1', 'REPLACE ABSTTL'], ['SET', 'v'],
+  ])('reads %s … %s with a large argument whole', (before, behind) => {
+    const words = [...before.split(' '), large.toString(), ...behind.split(' ')];
+    expect(readAll(reading(respCommand(...words))).commands.map((args) => args.map(String))).toEqual([words]);
   });
 
   test('tells what a file begins with', () => {

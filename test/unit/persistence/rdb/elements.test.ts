@@ -3,7 +3,7 @@ import { array, assert, constantFrom, nat, oneof, property, uint8Array } from 'f
 import { describe, expect, it } from 'vitest';
 import { BadFormatError } from '../../../../src/persistence/rdb/bad-format.ts';
 import { Crc64 } from '../../../../src/persistence/rdb/crc64.ts';
-import { decompressLzf } from '../../../../src/persistence/rdb/lzf.ts';
+import { decompressLzfInto } from '../../../../src/persistence/rdb/lzf.ts';
 import { RdbReader } from '../../../../src/persistence/rdb/rdb-reader.ts';
 import { RdbWriter } from '../../../../src/persistence/rdb/rdb-writer.ts';
 
@@ -60,16 +60,22 @@ describe('what is written', () => {
   });
 });
 
+function decompressed(packed: Uint8Array, outBytes: number): Uint8Array {
+  const out = new Uint8Array(outBytes);
+  decompressLzfInto(out, outBytes, new RdbReader(packed, 0, packed.length), packed.length);
+  return out;
+}
+
 describe('compressed bytes', () => {
   it('are literals and references', () => {
     // "aaaaaaaaaa": one literal, then a reference of length 9 to distance 1.
     const packed = Uint8Array.of(0, 0x61, 7 << 5, 0, 0);
-    expect(Buffer.from(decompressLzf(packed, 0, packed.length, 10)).toString()).toBe('aaaaaaaaaa');
+    expect(Buffer.from(decompressed(packed, 10)).toString()).toBe('aaaaaaaaaa');
   });
 
   it('never lead outside, whatever they are', () => {
     assert(property(uint8Array({ maxLength: 40 }), nat(200), (bytes, outBytes) => {
-      expect(outcomeOf(() => decompressLzf(bytes, 0, bytes.length, outBytes).length)).toBeOneOf([outBytes, 'refused']);
+      expect(outcomeOf(() => decompressed(bytes, outBytes).length)).toBeOneOf([outBytes, 'refused']);
     }));
   });
 });
