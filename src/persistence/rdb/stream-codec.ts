@@ -41,12 +41,10 @@ export const streamCodec: TypeCodec = {
   ],
   write(writer, { streams }, entry) {
     const head = streams.headOf(entry);
-    const rdbType = typeFor(writer, streams, head);
-    writer.byte(rdbType);
-    writeNodes(writer, streams, head);
-    writeFacts(writer, streams, head);
-    writeGroups(writer, streams, head, rdbType);
-    if (rdbType >= RdbType.streamListpacks4) writeProducers(writer, streams, head);
+    beginStream(writer, streams, head);
+    const opened = new StreamEntry(streams.arena);
+    streams.forEachNode(head, (node) => writeNode(writer, streams, node, opened));
+    endStream(writer, streams, head);
   },
   read(reader, rdbType, { streams }: Keyspace, entry) {
     const head = streams.create(entry);
@@ -65,28 +63,48 @@ function typeFor({ dialect }: RdbWriter, streams: Streams, head: number): number
 
 // Writing.
 
-/** A trim can leave a node of deleted entries only. That is left out, since Redis 8.8 refuses it. */
-function writeNodes(writer: RdbWriter, streams: Streams, head: number): void {
-  const opened = new StreamEntry(streams.arena);
+/** Writes what comes before the nodes. */
+export function beginStream(writer: RdbWriter, streams: Streams, head: number): void {
   let count = 0;
   streams.forEachNode(head, (node) => void (count += Math.sign(streams.nodes.liveCount(node))));
+  writer.byte(typeFor(writer, streams, head));
   writer.count(count);
-  streams.forEachNode(head, (node) => {
-    if (streams.nodes.liveCount(node) === 0) return;
-    writer.count(ID_BYTES);
-    writeIdBytes(writer, streams.arena.i32, node * 2);
-    streams.nodes.open(node, opened);
-    writer.blob(opened.u8, opened.base, streams.nodes.totalBytes(node));
-  });
 }
 
-function writeFacts(writer: RdbWriter, { arena: { i32 } }: Streams, head: number): void {
+/** A trim can leave a node of deleted entries only. That is left out, since Redis 8.8 refuses it. */
+export function writeNode(writer: RdbWriter, streams: Streams, node: number, opened: StreamEntry): void {
+  if (streams.nodes.liveCount(node) === 0) return;
+  writer.count(ID_BYTES);
+  writeIdBytes(writer, streams.arena.i32, node * 2);
+  streams.nodes.open(node, opened);
+  writer.blob(opened.u8, opened.base, streams.nodes.totalBytes(node));
+}
+
+/** Writes what follows the nodes. */
+export function endStream(writer: RdbWriter, streams: Streams, head: number): void {
+  const { i32 } = streams.arena;
   const at = head * 2;
   writer.count(i32[at + HeadWord.length]!);
   writeId(writer, i32, at + HeadWord.lastId);
   writeId(writer, i32, at + HeadWord.firstId);
   writeId(writer, i32, at + HeadWord.maxDeletedId);
-  writeUnsigned(writer, i32, at + HeadWord.entriesAdded);
+  writeBehindIds(writer, streams, head);
+}
+
+/** Writes a stream as if it had never had an entry, but with its count of added entries, its groups and producers. */
+export function writeWithoutEntries(writer: RdbWriter, { streams }: Keyspace, entry: number): void {
+  const head = streams.headOf(entry);
+  writer.byte(typeFor(writer, streams, head));
+  // The number of nodes, the length, and three ids of two counts each.
+  for (let counts = 0; counts < 8; counts++) writer.count(0);
+  writeBehindIds(writer, streams, head);
+}
+
+function writeBehindIds(writer: RdbWriter, streams: Streams, head: number): void {
+  const rdbType = typeFor(writer, streams, head);
+  writeUnsigned(writer, streams.arena.i32, head * 2 + HeadWord.entriesAdded);
+  writeGroups(writer, streams, head, rdbType);
+  if (rdbType >= RdbType.streamListpacks4) writeProducers(writer, streams, head);
 }
 
 // Reading.

@@ -57,18 +57,18 @@ const payloadReader = new RdbReader(nothing, 0, 0);
 const checksum = new Crc64();
 
 /** Returns the value of an entry as DUMP sends it. It is valid until the next value is dumped. */
-export function dumpValue(keyspace: Keyspace, entry: number, dialect: RdbDialect = 'redis'): Buffer {
-  return writePayload(keyspace, entry, dialect).view();
+export function dumpValue(keyspace: Keyspace, entry: number, dialect: RdbDialect = 'redis', write = writeValue): Buffer {
+  return writePayload(keyspace, entry, dialect, write).view();
 }
 
 /** Does the same, and returns the writer that has the payload. */
-export function writePayload(keyspace: Keyspace, entry: number, dialect: RdbDialect): RdbWriter {
+export function writePayload(keyspace: Keyspace, entry: number, dialect: RdbDialect, write = writeValue): RdbWriter {
   if (kept.bytes.length > 2 * keptBytes) kept = new RdbWriter();
   // A payload is seldom longer than this, and what is not written to takes no memory.
   const likelyBytes = keyspace.entryBytes(entry) + FOOTER_BYTES;
   const dumped = likelyBytes > keptBytes ? new RdbWriter() : kept;
   if (likelyBytes > dumped.bytes.length) dumped.bytes = freshBuffer(likelyBytes);
-  writeUnchecked(dumped, keyspace, entry, dialect);
+  writeUnchecked(dumped, keyspace, entry, dialect, write);
   const { low, high } = checksumOf(dumped.bytes, 0, dumped.length);
   dumped.int32(low);
   dumped.int32(high);
@@ -100,11 +100,13 @@ export function passPayload(keyspace: Keyspace, entry: number, begin: (bytes: nu
 }
 
 /** Writes a payload up to its checksum. */
-function writeUnchecked(dumped: RdbWriter, keyspace: Keyspace, entry: number, dialect: RdbDialect): void {
+function writeUnchecked(
+  dumped: RdbWriter, keyspace: Keyspace, entry: number, dialect: RdbDialect, write = writeValue,
+): void {
   dumped.length = 0;
   dumped.dialect = dialect;
   dumped.isForClient = dialect !== 'plain';
-  writeValue(dumped, keyspace, entry);
+  write(dumped, keyspace, entry);
   if (dumped.bytes[0] === RdbType.streamListpacks2) writeActiveTimes(dumped, activeTimesOf(keyspace, entry));
   // A payload says by its version whose type it holds, so the type has its own number.
   const rdbType = rdbTypeOf(dumped.bytes[0]!, dialect === 'valkey');
