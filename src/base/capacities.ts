@@ -59,10 +59,8 @@ export const shortElements = 32_768;
  * Commands that are executed together may have so many arguments before their keys are checked for compressed values.
  */
 export const unseenArgumentsMax = 256;
-/** Whoever loads or expands values compresses others once the shards have grown by so much. */
-export const plainMarginBytes = 64 * 2 ** 20;
-/** The same for a client that adds new data. Most bursts end sooner, and workers compress them once they are idle. */
-export const burstMarginBytes = 2 ** 30;
+/** A command keeps so many bytes plain of the cold values and compressed nodes that it is done with. */
+export const lentBytesMax = 4 * 2 ** 20;
 /** The bytes that commands may copy at worst before their keys are looked up to know better. */
 export const unseenBytesMax = 16 * 2 ** 20;
 /** The free bytes that an effect log needs, since a door does not wait for the log thread. */

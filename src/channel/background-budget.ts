@@ -10,7 +10,7 @@
  */
 import type { Layout } from './layout.ts';
 
-const Float = { cores: 0, spentUntilMs: 1, lateAtMs: 2, pausedMs: 3, workedMs: 4, refusalCount: 5 } as const;
+const Float = { cores: 0, spentUntilMs: 1, lateAtMs: 2, pausedMs: 3, workedMs: 4, refusalCount: 5, isBusy: 6 } as const;
 /** Unused time is kept for so long, which is more than a worker oversleeps. */
 const keptMs = 2;
 /** A longer step was preempted or has waited for a disk, which takes no CPU time. */
@@ -28,7 +28,7 @@ export class BackgroundBudget {
   readonly #floats: Float64Array;
 
   constructor(layout: Layout) {
-    this.#floats = layout.floats(6);
+    this.#floats = layout.floats(7);
   }
 
   /** The number of cores that steps may keep busy. There is no limit until it is set. */
@@ -38,6 +38,15 @@ export class BackgroundBudget {
 
   set cores(cores: number) {
     this.#floats[Float.cores] = cores;
+  }
+
+  /** Whether serving leaves no spare CPU time, so that work which nobody needs does not run. */
+  get isBusy(): boolean {
+    return this.#floats[Float.isBusy] === 1;
+  }
+
+  set isBusy(isBusy: boolean) {
+    this.#floats[Float.isBusy] = Number(isBusy);
   }
 
   /** The CPU time of all steps so far, as an estimate. */

@@ -346,11 +346,6 @@ export class Control {
     return Atomics.compareExchange(this.claims, client, claim, 0) === claim;
   }
 
-  /** Whether a write may lack room because of its database or its keys (`MemoryGuard.fullDatabase`). */
-  get checksRoom(): boolean {
-    return this.databaseLimits.end !== 0 || (this.memory.isLimited && this.settings[Setting.mayHaveCold] === 1);
-  }
-
   /** Returns a database's own policy of eviction, or else maxmemory-policy. */
   policyOf(db: number): EvictionPolicy {
     return this.databaseLimits.policy(db) ?? evictionPolicies[this.settings[Setting.evictionPolicy]!]!;

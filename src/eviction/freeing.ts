@@ -12,9 +12,10 @@ import { KeyEvent } from '../effects/key-events.ts';
 import { allDatabases } from '../keyspace/candidates.ts';
 import { isBlessed, isOnDisk, keyLength, keyOffset } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
-import { compressValue } from '../persistence/compress-value.ts';
+import { shrinkKey } from '../persistence/compress-value.ts';
 import { ColdUpkeep } from './cold-upkeep.ts';
-import { compressionModeOf } from './idle-compression.ts';
+import { compressionModeOf } from './compression-mode.ts';
+import { sweepSmallKeys } from './key-sweep.ts';
 import { keepsKeys, type Limit, listOf, losslessWays, Way } from './limit.ts';
 import { Limits } from './limits.ts';
 import type { FreeingParts } from './shard-access.ts';
@@ -28,6 +29,8 @@ export type End = (typeof End)[keyof typeof End];
 const spareShare = 1 / 512;
 /** Whatever the deadline, one step may choose victims and one take them. */
 const stepsMin = 2;
+/** A step compresses so many nodes of a list or a stream, which usually have 4 to 8 KB each. */
+const nodesPerStep = 16;
 
 export class Freeing {
   readonly limits: Limits;
@@ -56,6 +59,20 @@ export class Freeing {
     limit.grownBytes = Math.max(0, limit.grownBytes - limit.wantedRoomBytes);
     if (end === End.done || lastWay === Way.evict) limit.wantedRoomBytes = 0;
     return end;
+  }
+
+  /** Frees memory down to `goalBytes`, for about `budgetMs` at most. It takes no way behind `lastWay`, and no key. */
+  toGoal(limit: Limit, goalBytes: number, lastWay: Way, budgetMs: number): End {
+    const deadlineMs = this.#parts.clock.now() + budgetMs;
+    for (let steps = 0; ; steps++) {
+      limit.isExceeded();
+      if (limit.usedBytes <= goalBytes) return End.done;
+      const way = limit.nextWay();
+      if (way === Way.none || way > lastWay) return End.exhausted;
+      if (steps >= stepsMin && this.#parts.clock.now() >= deadlineMs) return End.timedOut;
+      if (!this.limits.isCurrent(limit) || !this.step(limit, way, limit.usedBytes - goalBytes, true))
+        return End.blocked;
+    }
   }
 
   #run(limit: Limit, stopsAtCeiling: boolean, lastWay: Way, deadlineMs: number): End {
@@ -89,7 +106,8 @@ export class Freeing {
   /** Does a bounded amount of work. Returns false at busy shards. If it `insists`, it takes victims from the others. */
   step(limit: Limit, way: Way, wantedBytes: number, insists: boolean): boolean {
     const { keyspaces, access } = this.#parts;
-    if (way < Way.compress) return this.#tidyAnyShard(limit, way);
+    const sweeps = way === Way.compress && limit.needsSweep() && limit.areOnlyHotValuesLeft();
+    if (way < Way.compress || sweeps) return this.#tidyAnyShard(limit, way);
     const victims = this.#victimsOf(limit, way);
     if (victims.nextShard < 0) return victims.choose(insists);
     const keyspace = keyspaces[victims.nextShard]!;
@@ -106,13 +124,15 @@ export class Freeing {
   }
 
   #tidyAnyShard(limit: Limit, way: Way): boolean {
-    const { keyspaces, access, random } = this.#parts;
+    const { keyspaces, access, random, control } = this.#parts;
     const first = random.below(keyspaces.length);
     for (let i = 0; i < keyspaces.length; i++) {
       const keyspace = keyspaces[(first + i) % keyspaces.length]!;
+      if (way === Way.compress && !keyspace.candidates.needsSweep) continue;
       if (!limit.offers(keyspace, way) || !access.lock(keyspace.shard)) continue;
       this.limits.updateRules(keyspace);
-      if (way === Way.walk) keyspace.candidates.walkOn();
+      if (way === Way.compress) sweepSmallKeys(keyspace, compressionModeOf(control));
+      else if (way === Way.walk) keyspace.candidates.walkOn();
       else if (limit.db === allDatabases) keyspace.unlinked.freeSome(freedBlocksPerStep);
       else keyspace.unlinked.freeSomeOf(limit.db, freedBlocksPerStep);
       this.limits.report(keyspace);
@@ -124,7 +144,7 @@ export class Freeing {
 
   /** Takes victims until a shard is down to `goalBytes`. Returns false at one that this thread must not evict. */
   #takeVictims(limit: Limit, way: Way, keyspace: Keyspace, goalBytes: number): boolean {
-    const { control, clock } = this.#parts;
+    const { clock } = this.#parts;
     const victims = this.#victimsOf(limit, way);
     let movedBytes = 0;
     victims.readClock();
@@ -140,10 +160,16 @@ export class Freeing {
         continue;
       }
       movedBytes += keyspace.entryBytes(entry);
-      if (way === Way.compress) compressValue(keyspace, db, slot, entry, compressionModeOf(control));
+      if (way === Way.compress) this.#compress(keyspace, db, slot, entry);
       else if (!new ColdUpkeep(keyspace).store(db, slot, entry, clock)) break;
     } while (limit.bytesIn(keyspace) > goalBytes && movedBytes < movedBytesPerStep && !keyspace.unlinked.hasAny);
     return true;
+  }
+
+  /** A list or a stream with further plain nodes stays a candidate. */
+  #compress(keyspace: Keyspace, db: number, slot: number, entry: number): void {
+    const mode = compressionModeOf(this.#parts.control);
+    for (let left = nodesPerStep; left > 0 && shrinkKey(keyspace, db, slot, entry, mode); left--);
   }
 
   #evict(keyspace: Keyspace, db: number, slot: number, entry: number): boolean {

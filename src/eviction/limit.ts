@@ -39,10 +39,16 @@ const unitsMax = 2 ** (32 - wayBits) - 1;
 const overstatedShare = 1 / 1024;
 const overstatedUnitsMax = 512;
 /** The hottest values stay uncompressed: up to these shares of the limit, and of the compressed values' memory. */
-const hotShareOfLimit = 1 / 16;
+const hotShareOfLimit = 1 / 64;
 const hotShareOfCompressed = 1 / 8;
+/** Memory is short from this share of a limit on. */
+const shortShare = 7 / 8;
+/** Keys whose values are too small to be listed shrink by less than this factor. */
+const unlistedRatioMax = 8;
 /** Tables and collections grow in steps, which may exceed a write's reservation by this much. */
 const growthStepBytes = 64 * 1024;
+/** Half of the reserve of the process is about so many bytes, and this share of the room for the data. */
+const [overrunBytes, overrunShare] = [16 * 2 ** 20, 1 / 64];
 /** No room is made for a cold value above this share of the limit. */
 const roomShareMax = 1 / 8;
 
@@ -119,6 +125,19 @@ export class Limit {
     return Math.min(this.#bytesMax, this.#roomBytes[0]! || Infinity);
   }
 
+  /** The memory beyond which workers compress values, however recently they were used. */
+  get shortBytes(): number {
+    return Math.floor(this.bytes * shortShare);
+  }
+
+  /** Returns the memory in use now, which the reports may not have yet. */
+  liveBytes(): number {
+    const { keyspaces } = this.#node;
+    let bytes = 0;
+    for (let i = 0; i < keyspaces.length; i++) bytes += this.bytesIn(keyspaces[i]!);
+    return bytes;
+  }
+
   /** The memory beyond which writers wait. Under a lowered limit it follows the memory in use downwards. */
   get ceilingBytes(): number {
     return Math.max(this.bytes, this.#inheritedBytes[0]!) + this.halfMarginBytes;
@@ -183,15 +202,15 @@ export class Limit {
     return this.wantedRoomBytes > 0 || (this.grownBytes > 0 && this.isExceeded() && this.usedBytes > this.ceilingBytes);
   }
 
-  /**
-   * Whether memory is within half of the margin, with the unreported growth of the locked shards. An inherited ceiling
-   * does not count: on a replica it follows the memory in use upwards.
-   */
-  hasRoomForRead(held: readonly Keyspace[]): boolean {
+  /** Whether memory is short, and a worker can gain some without the disk and without evicting. */
+  wantsCompression(): boolean {
     this.isExceeded();
-    let bytes = this.usedBytes;
-    for (const keyspace of held) bytes += Math.max(0, this.bytesIn(keyspace) - this.#reportedBytes(keyspace));
-    return bytes <= this.bytes + this.halfMarginBytes;
+    return this.usedBytes > this.shortBytes && this.nextWay() === Way.compress;
+  }
+
+  /** Whether memory is within half of the margin. An inherited ceiling, which rises on a replica, does not count. */
+  hasRoomForRead(): boolean {
+    return this.liveBytes() <= this.bytes + this.halfMarginBytes;
   }
 
   wantRoom(bytes: number): void {
@@ -218,10 +237,14 @@ export class Limit {
 
   /** Whether the exact sum is above the limit, and nothing can be freed. */
   isFull(): boolean {
-    if (!this.isExceeded() || this.nextWay() !== Way.none || keepsKeys(this.#node)) return false;
-    let bytes = 0;
-    for (const keyspace of this.#node.keyspaces) bytes += this.bytesIn(keyspace);
-    return bytes > this.bytes && !this.awaitsTrimming();
+    if (!this.isExceeded() || this.#canMakeRoom() || keepsKeys(this.#node)) return false;
+    return this.liveBytes() > this.bytes && !this.awaitsTrimming();
+  }
+
+  /** Whether the data has taken half of the process's reserve. Only commands that could not be refused go that far. */
+  isBeyondProcess(): boolean {
+    const roomBytes = this.#roomBytes[0]!;
+    return roomBytes > 0 && this.isFull() && this.usedBytes > roomBytes * (1 + overrunShare) + overrunBytes;
   }
 
   /** Whether writes wait until the process has given memory back, which no eviction would hasten. */
@@ -234,6 +257,10 @@ export class Limit {
     if (this.awaitsProcess()) return true;
     const way = this.isExceeded() ? this.nextWay() : Way.none;
     if (way === Way.walk) return !this.canAwaitWalk();
+    // After a limit is lowered, writes go on only if compressing the listed values may be enough.
+    if (this.#isOnlyCompressionLeft(way) && this.#unlistedBytes() > this.bytes + this.halfMarginBytes) {
+      return this.#canMakeRoom();
+    }
     return this.usedBytes > this.ceilingBytes && (way !== Way.none || this.awaitsTrimming());
   }
 
@@ -261,13 +288,56 @@ export class Limit {
     let ways = this.#ways;
     if ((ways & Way.evict) !== 0 && keepsKeys(this.#node)) ways -= Way.evict;
     if ((ways & Way.move) !== 0 && !this.#diskHasRoom()) ways -= Way.move;
-    if ((ways & Way.compress) !== 0 && ways >= Way.move && this.#areOnlyHotValuesLeft()) ways -= Way.compress;
+    const mayKeepHot = (ways & Way.compress) !== 0 && (ways >= Way.move || this.usedBytes <= this.bytes);
+    if (mayKeepHot && !this.needsSweep() && this.areOnlyHotValuesLeft()) ways -= Way.compress;
     if ((ways & Way.walk) !== 0 && ways >= Way.compress && this.#isFirstListAmple()) ways -= Way.walk;
     return (ways & -ways) as Way;
   }
 
   offers({ shard, cold }: Keyspace, way: Way): boolean {
     return (this.#reports[shard]! & way) !== 0 && (way !== Way.move || cold!.takesMore(this.#node.clock.now()));
+  }
+
+  /** Whether any shard may gain by its keys that are too small for the list of candidates. */
+  needsSweep(): boolean {
+    const { keyspaces } = this.#node;
+    for (let i = 0; i < keyspaces.length; i++) {
+      if (keyspaces[i]!.candidates.needsSweep && this.offers(keyspaces[i]!, Way.compress)) return true;
+    }
+    return false;
+  }
+
+  /** If a full cache compressed its last value, each write would cost a decompression and a compression. */
+  areOnlyHotValuesLeft(): boolean {
+    const { keyspaces } = this.#node;
+    const plainBytes = this.#plainBytes();
+    if (plainBytes === 0 || plainBytes >= this.bytes * hotShareOfLimit) return plainBytes === 0;
+    let compressedBytes = 0;
+    for (let i = 0; i < keyspaces.length; i++) compressedBytes += keyspaces[i]!.compressed.figure('bytes');
+    return plainBytes < compressedBytes * hotShareOfCompressed;
+  }
+
+  /** Returns the memory of the values that are listed for compression. */
+  #plainBytes(): number {
+    const { keyspaces } = this.#node;
+    let bytes = 0;
+    for (let i = 0; i < keyspaces.length; i++) bytes += keyspaces[i]!.candidates.bytes(this.db, List.compress);
+    return bytes;
+  }
+
+  #unlistedBytes(): number {
+    return this.usedBytes - this.#plainBytes();
+  }
+
+  #isOnlyCompressionLeft(way: Way): boolean {
+    return way === Way.compress && this.#ways < Way.move;
+  }
+
+  /** Whether any way is open. Compression does not count if the limit is out of its reach. */
+  #canMakeRoom(): boolean {
+    const way = this.nextWay();
+    if (this.#isOnlyCompressionLeft(way)) return this.#unlistedBytes() < this.bytes * unlistedRatioMax;
+    return way !== Way.none;
   }
 
   #reportedBytes({ shard }: Keyspace): number {
@@ -289,17 +359,6 @@ export class Limit {
     return isOffered;
   }
 
-  /** If a full cache compressed its last value, each read would cost a decompression and a compression. */
-  #areOnlyHotValuesLeft(): boolean {
-    let plainBytes = 0;
-    let compressedBytes = 0;
-    for (const { candidates, compressed } of this.#node.keyspaces) {
-      plainBytes += candidates.bytes(this.db, List.compress);
-      compressedBytes += compressed.figure('bytes');
-    }
-    return plainBytes < Math.min(this.bytes * hotShareOfLimit, compressedBytes * hotShareOfCompressed);
-  }
-
   #isFirstListAmple(): boolean {
     const list = listOf(this.#listWays & -this.#listWays);
     let count = 0;
@@ -310,7 +369,7 @@ export class Limit {
   #reportOf(keyspace: Keyspace, former: number, isIncomplete: boolean): number {
     const { db } = this;
     const { candidates, unlinked } = keyspace;
-    let ways = candidates.count(db, List.compress) > 0 ? Way.compress : 0;
+    let ways = candidates.count(db, List.compress) > 0 || candidates.needsSweep ? Way.compress : 0;
     if (candidates.count(db, List.move) > 0) ways |= Way.move;
     if (candidates.count(db, List.evict) > 0) ways |= Way.evict;
     ways &= this.#listWays;

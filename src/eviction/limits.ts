@@ -51,6 +51,13 @@ export class Limits {
     return this.of(limit.db).includes(limit);
   }
 
+  /** Whether the node or any database is close to its limit. */
+  readonly isShort = (): boolean => {
+    const limits = this.of(allDatabases);
+    for (let i = 0; i < limits.length; i++) if (limits[i]!.liveBytes() > limits[i]!.shortBytes) return true;
+    return false;
+  };
+
   /** Whether a database's own limit refuses commands that need memory. */
   isDatabaseFull(db: number, heedsOverdraft: boolean): boolean {
     const limit = this.of(db).at(0);

@@ -6,16 +6,19 @@ import type { Call } from '../commands/call/call.ts';
 import { select } from '../commands/connection/connection-state.ts';
 import { CommandFlag, leavesValues, type ShardCommand } from '../commands/table/command.ts';
 import { execId, flagsOf, Place, placeOf, rows } from '../commands/table/table.ts';
+import { planWord } from '../commands/transactions/plan.ts';
 import { allDatabases } from '../keyspace/candidates.ts';
 import { isCold, isOnDisk } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
+import { Request } from '../protocol/request.ts';
 import { ColdLoans } from './cold-loans.ts';
 import { ColdUpkeep } from './cold-upkeep.ts';
 import { End, Freeing } from './freeing.ts';
-import { IdleCompression } from './idle-compression.ts';
+import { compressionModeOf } from './compression-mode.ts';
+import { sweepAll } from './key-sweep.ts';
 import { type Limit, Way } from './limit.ts';
 import type { Limits } from './limits.ts';
-import { reservedBytesOf } from './queued-writes.ts';
+import { needsMemory, reservedBytesOf } from './queued-writes.ts';
 import type { FreeingParts } from './shard-access.ts';
 
 /** Holds 1 for the commands that put a key into a database which an argument names. */
@@ -28,10 +31,11 @@ const staysInDatabase = Uint8Array.from(flagsOf, (flags, id) => {
 });
 const selectId = rows.indexOf(select);
 const growingWrite = CommandFlag.write | CommandFlag.denyoom;
-/** Such a script has no loans of its own: each of its commands has. */
-const readingScript = CommandFlag.readonly | CommandFlag.no_mandatory_keys;
+const openScript = CommandFlag.no_mandatory_keys | CommandFlag.may_replicate;
+const request = new Request();
 /** A worker that has more to free keeps the job if it goes on within this time. */
 const claimMs = 250;
+const compressionStepMs = 0.5;
 
 /** Returns the database whose memory a client's command may change, or `allDatabases`. */
 export function databaseOf(id: number, db: number): number {
@@ -46,6 +50,7 @@ export class MemoryGuard {
   readonly #freeing: Freeing;
   #selectedDb = -1;
   #fullDb = -1;
+  #isJudgingParts = false;
   /** The end of this worker's last claim. */
   #claimedUntilMs = -Infinity;
 
@@ -54,7 +59,8 @@ export class MemoryGuard {
     this.#settings = parts.control.settings;
     this.#freeing = new Freeing(parts);
     this.limits = this.#freeing.limits;
-    this.loans = new ColdLoans(this.limits);
+    this.loans = new ColdLoans(this.limits, parts.control);
+    for (const { compressed } of parts.keyspaces) compressed.isMemoryShort = this.limits.isShort;
   }
 
   // With no lock held.
@@ -74,17 +80,20 @@ export class MemoryGuard {
   }
 
   /**
-   * Does what `free` does, unless another worker is at it, which then goes on to the end. A round samples all shards,
-   * so several workers would find each other's locks taken, and throw their rounds away. If they took turns, V8
-   * would compile the same code for each.
+   * Does what `free` does, and then compresses while memory is short, unless another worker is at it, which then goes
+   * on to the end. A round samples all shards, so several workers would find each other's locks taken, and throw their
+   * rounds away. If they took turns, V8 would compile the same code for each.
    */
   freeAsWorker(): End {
     const { memory } = this.#parts.control;
-    if (!this.limits.of(allDatabases).some((limit) => limit.isExceeded()) || !memory.tryBeginFreeing()) return End.done;
+    const limits = this.limits.of(allDatabases);
+    const isNeeded = limits.some((limit) => limit.isExceeded() || limit.wantsCompression());
+    if (!isNeeded || !memory.tryBeginFreeing()) return End.done;
     try {
       const end = this.free(allDatabases, true);
       this.#claimedUntilMs = memory.claimedUntilMs[0] = end < End.blocked ? 0 : this.#parts.clock.uptimeMs() + claimMs;
-      return end;
+      const short = end < End.blocked ? limits.find((limit) => limit.wantsCompression()) : undefined;
+      return short === undefined ? end : this.#freeing.toGoal(short, short.shortBytes, Way.compress, compressionStepMs);
     } finally {
       memory.endFreeing();
     }
@@ -92,7 +101,7 @@ export class MemoryGuard {
 
   /** Whether `freeAsWorker` would find work. */
   hasWork(): boolean {
-    const canFree = this.limits.of(allDatabases).some((limit) => limit.isExceeded() && limit.nextWay() !== Way.none);
+    const canFree = this.limits.of(allDatabases).some(hasWorkForWorker);
     return canFree && !this.#parts.control.memory.isWorkerFreeing && !this.isLeftToWorker();
   }
 
@@ -107,26 +116,41 @@ export class MemoryGuard {
 
   /** Whether maxmemory refuses a command that needs memory. A primary's commands are never refused. */
   refuses(call: Call): boolean {
+    if (this.#isInAdmittedSteps(call)) return false;
     const isFull = this.limits.maxmemory?.refusesWrites(this.#isSingleCommand(call)) === true;
     return (isFull || (call.id === execId && outgrowsProcess(call))) && !this.#isFromPrimary(call);
   }
 
   /** Returns the database that a command would add to although it is full, or -1. Cold values count too. */
   fullDatabase(call: Call): number {
-    if (!call.control.checksRoom || this.#isFromPrimary(call)) return -1;
+    if (!call.control.memory.isLimited || this.#isFromPrimary(call) || this.#isInAdmittedSteps(call)) return -1;
     if (call.id === execId) return this.#fullDatabaseOfParts(call);
-    const needsMemory = (flagsOf[call.id]! & CommandFlag.denyoom) !== 0;
-    if (!needsMemory && this.#lacksRoomForColdValue(call)) return call.db;
-    const db = namesTarget[call.id] === 1 ? targetOf(call) : needsMemory ? call.db : -1;
+    // A script may begin with a pop, and go on to add any amount.
+    if (call.isMade && this.limits.maxmemory?.isBeyondProcess() === true) return call.db;
+    const grows = (flagsOf[call.id]! & CommandFlag.denyoom) !== 0;
+    if (!grows && this.#lacksRoomForColdValue(call)) return call.db;
+    const db = namesTarget[call.id] === 1 ? targetOf(call) : grows ? call.db : -1;
     return db >= 0 && this.limits.isDatabaseFull(db, this.#isSingleCommand(call)) ? db : -1;
   }
 
-  /** Begins the loans of a read that may meet cold values, and returns whether it is one. */
-  lendsTo(call: Call): boolean {
-    if (this.#settings[Setting.mayHaveCold] === 0 || call.sharesLocks) return false;
-    if ((flagsOf[call.id]! & readingScript) !== CommandFlag.readonly) return false;
-    this.loans.begin(call.heldKeyspaces());
-    return true;
+  /**
+   * Keeps a load within the limit, with room for `wantedBytes` more, by compression and the disk. `call` has the lock
+   * of the shard that loads. Returns false if that has to wait for shards that are busy.
+   */
+  relieveLoad(call: Call, wantedBytes: number): boolean {
+    const { access, keyspaces } = this.#parts;
+    let isBlocked = false;
+    this.limits.report(keyspaces[call.participants[0]!]!);
+    access.call = call;
+    access.isUrgent = false;
+    for (const limit of this.limits.of(allDatabases)) {
+      const goalBytes = limit.bytes - (limit.db === allDatabases ? wantedBytes : 0);
+      const end = this.#freeing.toGoal(limit, goalBytes, Way.move, Infinity);
+      isBlocked ||= end === End.blocked && limit.usedBytes > goalBytes + limit.halfMarginBytes;
+      limit.grownBytes = 0;
+    }
+    access.call = undefined;
+    return !isBlocked;
   }
 
   /** Asserts that the command just executed has not added to memory which this thread had left beyond the margin. */
@@ -170,9 +194,9 @@ export class MemoryGuard {
 
   /** Under DEBUG SET-ALL-COLD, compresses all values of a locked shard or moves them to disk. */
   makeAllCold(keyspace: Keyspace): void {
-    const { control, clock } = this.#parts;
     if (this.#settings[Setting.allCold] !== 1) return;
-    if (this.#settings[Setting.valueCompression] === 1) new IdleCompression(keyspace, control, clock).walkAll();
+    const mode = compressionModeOf(this.#parts.control, false);
+    if (this.#settings[Setting.valueCompression] === 1) sweepAll(keyspace, mode);
     if (keyspace.cold !== undefined) new ColdUpkeep(keyspace).moveAll();
   }
 
@@ -213,6 +237,11 @@ export class MemoryGuard {
     return this.#isSingleCommand(call) && this.limits.of(call.db).some(refusesColdValues) && namesStuckValue(call);
   }
 
+  /** Whether the call is that of a script in a transaction in steps. */
+  #isInAdmittedSteps(call: Call): boolean {
+    return this.#settings[Setting.loneTransaction] !== 0 && call.id !== execId && !this.#isJudgingParts;
+  }
+
   #isFromPrimary(call: Call): boolean {
     return call.nowMs === 0 && this.#settings[Setting.followsPrimary] === 1;
   }
@@ -220,23 +249,65 @@ export class MemoryGuard {
   /** A transaction is checked before the door has executed its SELECTs, so they are followed here. */
   #fullDatabaseOfParts(exec: Call): number {
     this.#selectedDb = this.#fullDb = -1;
+    this.#isJudgingParts = true;
     exec.sumOverParts(this.#checkPart);
-    return this.#fullDb;
+    this.#isJudgingParts = false;
+    return this.#fullDb < 0 && this.#mightRefuseHalfway(exec) ? exec.db : this.#fullDb;
+  }
+
+  /**
+   * On a full node a script is refused if its first write needs memory, as in Redis. That must not happen beside other
+   * writes of a transaction.
+   */
+  #mightRefuseHalfway(exec: Call): boolean {
+    const limit = this.limits.maxmemory;
+    if ((exec.planWord(planWord.flags) & CommandFlag.may_replicate) === 0 || limit?.isFull() !== true) return false;
+    if (exec.sumOverParts(countOpenScript) === 0) return false;
+    if (this.#settings[Setting.loneTransaction] !== 0 || limit.isBeyondProcess()) return true;
+    return exec.sumOverParts(countWriter) > 1;
   }
 
   readonly #checkPart = (call: Call): number => {
     const { databaseCount } = this.#parts.keyspaces[0]!;
     if (call.id === selectId && call.int(1) >= 0 && call.int(1) < databaseCount) this.#selectedDb = call.int(1);
     if (this.#selectedDb >= 0) call.db = this.#selectedDb;
-    this.#fullDb = Math.max(this.#fullDb, this.fullDatabase(call));
+    const isRefusedScript = this.limits.isDatabaseFull(call.db, false) && needsMemory(flagsOfPart(call));
+    this.#fullDb = Math.max(this.#fullDb, isRefusedScript ? call.db : this.fullDatabase(call));
     return 0;
   };
 }
 
-/** Whether a client's transaction might get the OOM error halfway (memory/growth.ts), and so has to get it whole. */
+/** Whether a client's transaction is known to need more than the process has left. */
 function outgrowsProcess(exec: Call): boolean {
   const { commandBytes } = exec.control.memory.process;
-  return commandBytes > 0 && exec.nowMs !== 0 && reservedBytesOf(exec) > commandBytes;
+  return commandBytes > 0 && exec.nowMs !== 0 && exec.sumOverParts(expectedBytesOf) > commandBytes;
+}
+
+function expectedBytesOf(part: Call): number {
+  return reservedBytesOf(part) + ((rows[part.id] as ShardCommand).addedBytes?.(part) ?? 0);
+}
+
+/** Returns the CommandFlag bits of a command in a transaction, with those that a script declares. */
+function flagsOfPart(part: Call): number {
+  const { flagsOfCall } = rows[part.id] as ShardCommand;
+  if (flagsOfCall === undefined) return part.flags;
+  part.showRequest(request);
+  const flags = flagsOfCall(request, part.flags, part.control.scripts);
+  request.release();
+  return flags;
+}
+
+/** Returns 1 for a script that does not declare whether it writes. */
+function countOpenScript(part: Call): number {
+  return Number((flagsOfPart(part) & openScript) === openScript);
+}
+
+function countWriter(part: Call): number {
+  return (flagsOfPart(part) & CommandFlag.write) === 0 ? countOpenScript(part) : 1;
+}
+
+function hasWorkForWorker(limit: Limit): boolean {
+  return limit.isExceeded() ? limit.nextWay() !== Way.none : limit.wantsCompression();
 }
 
 function refusesColdValues(limit: Limit): boolean {

@@ -12,7 +12,7 @@ import { allDatabases, List } from '../keyspace/candidates.ts';
 import { keyLength, keyOffset } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { mayGoCold } from '../persistence/cold-values.ts';
-import { mayCompress } from '../persistence/compress-value.ts';
+import { mayShrink } from '../persistence/compress-value.ts';
 import { AddressList } from '../structures/address-list.ts';
 import { selectNth } from '../structures/select-nth.ts';
 import { touchRecords } from '../structures/touch-records.ts';
@@ -232,7 +232,7 @@ export class Victims {
       if (!this.#parts.control.isHidden(slot)) return true;
       candidates.setAside(db, slot, entry);
     } else {
-      if (list === List.move ? mayGoCold(keyspace, entry) : mayCompress(keyspace, entry)) return true;
+      if (list === List.move ? mayGoCold(keyspace, entry) : mayShrink(keyspace, entry)) return true;
       candidates.reject(db, list, entry);
     }
     return false;

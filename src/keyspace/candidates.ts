@@ -80,6 +80,7 @@ const Word = {
   walkPosition: 133,
   asideSlot: 134,
   hasFound: 135,
+  changesUntilSweep: 136,
 } as const;
 const sumsRow = 144;
 const keysPerStep = 512;
@@ -156,6 +157,16 @@ export class Candidates {
     return this.#words[Word.asideSlot]! - 1;
   }
 
+  /** Whether the keys that are too small for the list may be worth compressing (eviction/key-sweep.ts). */
+  get needsSweep(): boolean {
+    return this.#words[Word.changesUntilSweep] === 0;
+  }
+
+  /** Has `needsSweep` be false until so many keys have been added, replaced or removed. */
+  postponeSweep(changeCount: number): void {
+    this.#words[Word.changesUntilSweep] = changeCount;
+  }
+
   /** Whether these rules, one for each database, would need a walk. */
   differsFrom(rules: Uint8Array): boolean {
     return rules.some((rule, db) => rule !== this.#ruleOf(db) && this.#keys.keyCount(db) > 0);
@@ -166,6 +177,7 @@ export class Candidates {
   /** Has to be called for a new entry, and for one whose expiry or blessing has changed. */
   update(db: number, entry: number): void {
     if (this.#words[Word.hasRules] === 0) return;
+    if (!this.needsSweep) this.#words[Word.changesUntilSweep]!--;
     const lists = this.#listsFor(db, entry);
     const isMarked = this.#updateDensity(db) === Density.common && (lists & Rule.evict) !== 0;
     this.#setLists(db, entry, isMarked ? lists - Rule.evict + markedOnly : lists);
@@ -186,6 +198,7 @@ export class Candidates {
 
   /** Has to be called before an entry leaves its database or is replaced. */
   remove(db: number, entry: number): void {
+    if (!this.needsSweep) this.#words[Word.changesUntilSweep]!--;
     if (this.#listsOf(entry) === 0) return;
     if (assertsAll) this.#keys.accounts.checkValue(entry);
     this.#setLists(db, entry, 0);
@@ -407,14 +420,15 @@ export class Candidates {
     const arena = this.#arena;
     const head = arena.i32[entry * 2]!;
     const marks = arena.i32[entry * 2 + 2]!;
-    if ((head & fieldExpiryFlag) !== 0 || (marks & immovableFlag) !== 0) return 0;
-    if ((head & coldFlag) !== 0) return (head & outsideFlag) === 0 ? 0 : Rule.move;
+    const moves = (marks & immovableFlag) === 0 ? Rule.move : 0;
+    if ((head & fieldExpiryFlag) !== 0) return 0;
+    if ((head & coldFlag) !== 0) return (head & outsideFlag) === 0 ? 0 : moves;
     // A string grows within its entry without notice, so the room counts and not the length.
     const roomBytes = arena.capacityBytes(entry) - keyEnd(arena, entry);
     if ((head & outsideFlag) === 0 && roomBytes < coldBytesMin) return 0;
     const type = typeOf(arena, entry);
-    const compresses = type <= ValueType.hash || this.#keys.kindOf(entry).isCompressible;
-    return compresses === true && (marks & incompressibleFlag) === 0 ? Rule.compress | Rule.move : Rule.move;
+    const compresses = type <= ValueType.hash || type === ValueType.stream || this.#keys.kindOf(entry).isCompressible;
+    return compresses === true && (marks & incompressibleFlag) === 0 ? Rule.compress | moves : moves;
   }
 
   #setLists(db: number, entry: number, lists: number): void {

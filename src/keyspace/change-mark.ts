@@ -1,6 +1,8 @@
 /** What the command in hand has done to keys. */
 import type { Arena } from '../memory/arena.ts';
 
+export { endAllowance } from '../memory/growth.ts';
+
 /**
  * Tells whether the command in hand may have changed a key. As long as it has not, its keys are still whole if it meets a defect.
  * Everything that changes keys sets the mark before it begins, also where nothing comes of it. A thread executes one command at a

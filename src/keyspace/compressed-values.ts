@@ -81,6 +81,8 @@ export function hasLargeCompressed({ i32, rootIndex }: Arena, hasOneKey: boolean
 export class CompressedValues {
   /** The keyspaces of a thread share it. Without one there are no dictionaries. */
   trainer: DictionaryTrainer | undefined;
+  /** Whether the node, or a database, is close to its memory limit. The thread's MemoryGuard sets it. */
+  isMemoryShort: () => boolean = () => false;
   readonly #arena: Arena;
   readonly #words: Int32Array;
   readonly #figures: Float64Array;

@@ -6,7 +6,7 @@
  *            30 fields that expire (hashes), 31 the expiry is this node's own affair (ownExpiryFlag)
  *   word 1   length of the inline value in bytes, the address of the value, or what a cold value has there
  *   word 2   bits 0-23 access clock (seconds, or LFU minutes and counter), 24 the key is blessed (blessings.ts),
- *            25-26 rejectedFlags, 27-30 listedFlags, 31 inUseFlag
+ *            25-26 rejectedFlags, 27-30 listedFlags, 31 wasReadFlag
  *  [word 3,4 expiry, low and high 32 bits of milliseconds since 1970]
  *  [last     key length, when long]
  *   key bytes, then the inline value bytes, or for a collection an aligned word with the granules of its value
@@ -72,11 +72,8 @@ export const rejectedFlags: number = incompressibleFlag | immovableFlag;
 /** The bits of word 2 that say in which lists of candidates.ts the entry is. */
 export const listedShift = 27;
 export const listedFlags: number = 15 << listedShift;
-/**
- * Stands in word 2 until the key has been idle: writers that pay for growth leave its value plain, and workers wait
- * longer (idle-compression.ts).
- */
-export const inUseFlag: number = 1 << 31;
+/** Stands in word 2 after a read that leaves no time behind. Idle compression passes the key by once. */
+export const wasReadFlag: number = 1 << 31;
 /** The bits of word 1 with the length of a compressed value's record. */
 export const recordBytesMask: number = 2 ** 23 - 1;
 /** The flag that a key gets with an expiry: `ownExpiryFlag` while a thread executes what a client of a replica has sent, otherwise 0. */

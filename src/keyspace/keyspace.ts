@@ -33,6 +33,7 @@ import type { KeyDigests } from './key-digests.ts';
 import { Kinds } from './kinds.ts';
 import { KeptValues } from './kept-values.ts';
 import { Lists } from './lists.ts';
+import { packsAgain } from './node-packing.ts';
 import { rewriteEntry } from './rewrite-entry.ts';
 import { Sets } from './sets/sets.ts';
 import { Hashes } from './hashes/hashes.ts';
@@ -113,12 +114,12 @@ export class Keyspace {
     this.cold = cold;
     this.compressed = new CompressedValues(arena);
     this.strings = new Strings(this);
-    this.lists = this.#kinds.add(ValueType.list, new Lists(arena, limits));
+    this.lists = this.#kinds.add(ValueType.list, new Lists(arena, limits, () => packsAgain(this)));
     this.sets = this.#kinds.add(ValueType.set, new Sets(arena, hash, limits));
     this.#hash = hash;
     this.#roots = new SlotRoots(arena, shard, shardCount, databaseCount);
     this.sortedSets = this.#kinds.add(ValueType.zset, new SortedSets(arena, hash, limits));
-    this.streams = this.#kinds.add(ValueType.stream, new Streams(arena, limits, () => this.isReplaying));
+    this.streams = this.#kinds.add(ValueType.stream, new Streams(arena, limits, this));
     this.hashes = this.#kinds.add(ValueType.hash, new Hashes(arena, hash, limits));
     this.kept = this.#kinds.add(ValueType.gcra, new KeptValues(arena));
     this.unlinked = new Unlinked(arena, this.table, this.#kinds, this.#roots, this);
@@ -192,7 +193,8 @@ export class Keyspace {
 
   /** Throws ArenaFullError unless about `bytes` more can be stored, so that a command over many keys fails before it begins. */
   assureRoom(bytes: number): void {
-    if (!(this.arena.hasRoom(bytes) && reserveAllowance(bytes)) && !this.isReplaying) throw new ArenaFullError(bytes);
+    const fits = this.arena.hasRoom(bytes) && reserveAllowance(bytes, changeMark.isSet);
+    if (!fits && !this.isReplaying) throw new ArenaFullError(bytes);
   }
 
   // Values of all types but string are stored in three steps: an entry is prepared, its kind gives it a value, then it is

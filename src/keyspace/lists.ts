@@ -44,14 +44,15 @@ export class Lists implements ValueKind {
   readonly #change: QuicklistChange;
   readonly #depth: QuicklistDepth;
 
-  constructor(arena: Arena, limits: ValueLimits) {
+  /** `packsAgain` is that of the keyspace. */
+  constructor(arena: Arena, limits: ValueLimits, packsAgain: () => boolean) {
     this.#arena = arena;
     this.#limits = limits;
     this.chunks = new ListChunks(arena);
     this.quicklists = new Quicklist(arena, this.chunks);
     this.cursor = new ListCursor(arena, this.quicklists);
     this.#change = new QuicklistChange(arena, this.quicklists);
-    this.#depth = new QuicklistDepth(arena, this.quicklists, limits);
+    this.#depth = new QuicklistDepth(arena, this.quicklists, limits, packsAgain);
   }
 
   free(entry: number): void {
@@ -207,7 +208,7 @@ export class Lists implements ValueKind {
     if (this.#isQuicklist(entry) || !this.#keepsChunk(entry, chunk, value)) {
       const list = valueAddress(this.#arena, entry);
       this.#change.insert(list, index, isAfter, value);
-      this.#depth.compressAround(list, index, INSERTION_REACH);
+      this.#depth.afterChangeAround(list, index, INSERTION_REACH);
     } else {
       setValueAddress(this.#arena, entry, this.chunks.insert(chunk, index + Number(isAfter), value));
     }
@@ -219,7 +220,7 @@ export class Lists implements ValueKind {
     const list = valueAddress(this.#arena, entry);
     if (this.#isQuicklist(entry)) {
       this.#change.replace(list, index, value);
-      this.#depth.compress(list, index - 1, index + 2);
+      this.#depth.afterChange(list, index - 1, index + 2);
     } else {
       setValueAddress(this.#arena, entry, this.chunks.replace(list, index, value));
     }
@@ -241,13 +242,13 @@ export class Lists implements ValueKind {
     if (this.quicklists.tryExpand(list)) this.#become(entry, ListEncoding.listpack, this.quicklists.dissolve(list));
   }
 
-  /** Compresses a list that was put together from chunks. */
+  /** Applies list-compress-depth to a list that was put together from chunks. */
   compress(entry: number): void {
-    if (this.#isQuicklist(entry)) this.#depth.compressAll(valueAddress(this.#arena, entry));
+    if (this.#isQuicklist(entry)) this.#depth.compress(valueAddress(this.#arena, entry), 0, this.length(entry));
   }
 
-  compressSome(entry: number, position: number): number {
-    return this.#isQuicklist(entry) ? this.#depth.compressSome(valueAddress(this.#arena, entry), position) : -1;
+  compressSome(entry: number): boolean {
+    return this.#isQuicklist(entry) && this.quicklists.compressNext(valueAddress(this.#arena, entry));
   }
 
   /** Gives an entry without a value an empty quicklist, for its chunks to be added. */

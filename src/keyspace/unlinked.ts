@@ -24,7 +24,6 @@ import { chargeTo, nobody, payer } from '../memory/payer.ts';
 import { AddressList } from '../structures/address-list.ts';
 import type { Table } from '../structures/table.ts';
 import { scanEnd } from '../structures/scan-end.ts';
-import { ColdOriginals } from './cold-originals.ts';
 import type { CompressedValues } from './compressed-values.ts';
 import {
   coldFlag, isCompressed, outsideFlag, readColdPlace, releaseKey, setFreeingPosition, typeOf, ValueType,
@@ -59,7 +58,8 @@ export function countedBytes(arena: Arena): number {
 }
 
 export class Unlinked {
-  readonly originals = new ColdOriginals();
+  /** A cold entry that is not freed while its value comes back (eviction/cold-loans.ts), or 0. */
+  keptEntry = 0;
   readonly #arena: Arena;
   readonly #table: Table;
   readonly #kinds: Kinds;
@@ -138,7 +138,7 @@ export class Unlinked {
   }
 
   #freeCold(entry: number): true {
-    if (this.originals.spares(entry)) return true;
+    if (entry === this.keptEntry) return true;
     releaseKey(this.#arena, entry);
     if (isCompressed(this.#arena, entry)) this.#stores.compressed.release(entry);
     else this.#stores.cold!.release(readColdPlace(this.#arena, entry, this.#place));

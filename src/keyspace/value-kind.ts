@@ -36,11 +36,8 @@ export interface ValueKind {
   staysInMemory?(entry: number): boolean;
   /** Whether a family's values are compressed. They have to come back from RDB format exactly as they were. */
   readonly isCompressible?: boolean;
-  /**
-   * Compresses the next plain node from `position` on, which is 0 at first. Returns the next position, or -1 at the
-   * end.
-   */
-  compressSome?(entry: number, position: number): number;
+  /** Compresses a node that has not been tried since it changed. Returns false once it has done the last ones. */
+  compressSome?(entry: number): boolean;
   /** Returns about how much more the value would take if none of its nodes were compressed. O(nodes). */
   savedBytes?(entry: number): number;
   /** Returns the name that OBJECT ENCODING tells. */

@@ -11,19 +11,25 @@ export const unpaidBytesMax: number = 64 * 1024;
 export const growth = { isDue: false };
 
 /**
- * The pages that the command in hand may still take in all arenas, or -1 for any number. The limit of the process sets
- * it for a client's write, since SETRANGE, COPY or a script can take more than that limit has in reserve.
+ * What the limit of the process allows a client's command, until its first write. After that a command or a script
+ * runs to its end. A transaction has no allowance: it is admitted or refused whole.
  *
- * A write that cannot be undone reserves its memory before its first change. From then on it is refused no page.
+ * `pages` are those that a write may still take in all arenas, or -1 for any number. SETRANGE or COPY can take more
+ * than the limit has in reserve. A write that cannot be undone reserves its memory first, and is then refused no page.
  */
-export const allowance = { pages: -1, isReserved: false };
+export const allowance = { mayRefuse: false, pages: -1, isReserved: false };
+
+export function endAllowance(): void {
+  allowance.mayRefuse = false;
+  allowance.pages = -1;
+}
 
 /** The bound of a small write may overstate it by so much. */
 const overstatedBytes = 12 * 2 ** 20;
 
-/** Returns false if the allowance has no room for a write of about so many bytes. */
-export function reserveAllowance(bytes: number): boolean {
-  if (allowance.pages < 0) return true;
+/** Returns false if the allowance has no room for a write of about so many bytes, and it can still be refused. */
+export function reserveAllowance(bytes: number, hasChanged: boolean): boolean {
+  if (allowance.pages < 0 || (hasChanged && allowance.isReserved)) return true;
   const fits = allowance.pages > 0 && bytes <= allowance.pages * PAGE_BYTES + overstatedBytes;
   allowance.isReserved ||= fits;
   return fits;

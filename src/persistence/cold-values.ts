@@ -13,10 +13,12 @@ import { changeMark, replacement } from '../keyspace/change-mark.ts';
 import { expandedBytes } from '../keyspace/expanded-bytes.ts';
 import { unflatten } from '../keyspace/flat-form.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
+import { lending } from '../keyspace/lending.ts';
 import { NewString } from '../keyspace/new-string.ts';
 import { readCold } from '../keyspace/read-cold.ts';
 import { hasFlatForm } from '../keyspace/value-view.ts';
 import { ArenaFullError } from '../memory/arena.ts';
+import { allowance } from '../memory/growth.ts';
 import { activeTimesOf, setActiveTimes, splitColdRecord, writeActiveTimes } from './rdb/active-times.ts';
 import { RdbWriter } from './rdb/rdb-writer.ts';
 import { type RestoreTarget, restoreValue, writeValue } from './rdb/value-codec.ts';
@@ -76,21 +78,24 @@ export function coldRecordOf(keyspace: Keyspace, entry: number): Buffer {
   return writer.view();
 }
 
-/** Brings a value back if it is compressed or on disk. Returns its entry. Throws ColdReadError or ArenaFullError; nothing has changed then. */
+/**
+ * Brings a value back if it is compressed or on disk, and returns its entry. In a command that is a loan, which may end
+ * three look-ups later. Throws ColdReadError or ArenaFullError; nothing has changed then.
+ */
 export function comeBack(keyspace: Keyspace, db: number, slot: number, entry: number): number {
-  return isCold(keyspace.arena, entry) ? bringBack(keyspace, db, slot, entry) : entry;
+  if (!isCold(keyspace.arena, entry)) return entry;
+  return lending.lender?.lend(keyspace, db, slot, entry) ?? bringBack(keyspace, db, slot, entry);
 }
 
-function bringBack(keyspace: Keyspace, db: number, slot: number, entry: number): number {
+/** Does the same for a cold value, without a loan. */
+export function bringBack(keyspace: Keyspace, db: number, slot: number, entry: number): number {
   const { arena, compressed } = keyspace;
-  const { originals } = keyspace.unlinked;
   const isFlat = isCompressed(arena, entry) && hasFlatForm(keyspace, entry);
   const record = isFlat ? undefined : splitColdRecord(readCold(keyspace, entry));
   if (isCompressed(arena, entry)) compressed.addTo('decompressions', 1);
   const encoding = encodingOf(arena, entry);
   const { flag } = expiryOwner;
   expiryOwner.flag = arena.i32[entry * 2]! & ownExpiryFlag;
-  if (originals.areKept) originals.list.push({ db, slot, entry });
   try {
     return unnoticed(db, () => {
       const target = {
@@ -102,9 +107,6 @@ function bringBack(keyspace: Keyspace, db: number, slot: number, entry: number):
       setActiveTimes(keyspace, warm, record?.times ?? []);
       return warm;
     });
-  } catch (error) {
-    originals.list.pop();
-    throw error;
   } finally {
     expiryOwner.flag = flag;
   }
@@ -131,16 +133,19 @@ function restoreFlat({ keyspace, db, slot, key, keyAt, keyBytes, expiry, old }: 
   return entry;
 }
 
-/** Does what is no change of a database's data, and leaves no trace of one. */
+/** Does what is no change of a database's data, and leaves no trace of one. The command's allowance refuses nothing. */
 export function unnoticed<T>(db: number, action: () => T): T {
   const { isSet } = changeMark;
   const { replaced } = replacement;
+  const { isReserved } = allowance;
   const former = chargeTo(db);
+  allowance.isReserved = true;
   try {
     return action();
   } finally {
     changeMark.isSet = isSet;
     replacement.replaced = replaced;
+    allowance.isReserved = isReserved;
     chargeTo(former);
   }
 }

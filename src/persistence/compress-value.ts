@@ -1,5 +1,4 @@
 /** Compresses a value in memory: the first step on the way of cold values (cold-values.ts), which also brings it back. */
-import { chargeTo } from '../keyspace/accounts.ts';
 import { List } from '../keyspace/candidates.ts';
 import { prefixFor } from '../keyspace/common-prefix.ts';
 import type { FlatValue } from '../keyspace/compressed-values.ts';
@@ -17,6 +16,7 @@ import type { Keyspace } from '../keyspace/keyspace.ts';
 import { looksRandom, probedBytesMax } from '../keyspace/looks-random.ts';
 import { rewriteEntry } from '../keyspace/rewrite-entry.ts';
 import { ArenaFullError } from '../memory/arena.ts';
+import { prefixLength } from '../structures/key-prefixes.ts';
 import { coldRecordOf, mayGoCold, unnoticed } from './cold-values.ts';
 
 export interface CompressionMode {
@@ -28,9 +28,11 @@ export interface CompressionMode {
 }
 
 /** A smaller value would save too little to pay for its reads. */
-export const compressedBytesMin = 48;
+const compressedBytesMin = 48;
 /** A value has to shrink to this share of its memory. */
 const shareMax = 7 / 8;
+/** A prefix has to be this share of its key's memory. */
+const prefixShareMin = 1 / 20;
 /** After so many values in a row that have not shrunk, those that look random are not tried. */
 const failuresMax = 8;
 
@@ -84,35 +86,58 @@ export function compressValue(
   return fresh;
 }
 
-/** Compresses the nodes of a list or a stream from `position` on, as `ValueKind.compressSome` does. */
-export function compressNodes(keyspace: Keyspace, db: number, entry: number, position: number): number {
-  const { arena } = keyspace;
-  const open = arena.open(entry);
-  const next = unnoticed(db, () => keyspace.kindOf(entry).compressSome!(entry, position));
-  arena.open(open);
-  if (next < 0) keyspace.candidates.reject(db, List.compress, entry);
-  return next;
+/** Whether a value, or some of its nodes, is worth a try. */
+export function mayShrink(keyspace: Keyspace, entry: number, isForced = false): boolean {
+  return mayCompressNodes(keyspace, entry) || mayCompress(keyspace, entry, isForced ? 0 : compressedBytesMin);
 }
 
-/** Gives a key a prefix. Returns its new entry; 0 if there is no memory for that. */
-export function shortenKey(keyspace: Keyspace, db: number, slot: number, entry: number, prefix: number): number {
+/**
+ * Compresses the next piece of a key: one node of a list or a stream, or else the value and the beginning of the key.
+ * Returns true while there are further pieces. The entry stays where it is until then.
+ */
+export function shrinkKey(keyspace: Keyspace, db: number, slot: number, entry: number, mode: CompressionMode): boolean {
+  const isForced = mode.isForced === true;
+  if (mayCompressNodes(keyspace, entry)) {
+    if (compressNode(keyspace, db, entry)) return true;
+    keyspace.candidates.reject(db, List.compress, entry);
+  } else if (mayCompress(keyspace, entry, isForced ? 0 : compressedBytesMin)) {
+    if (compressValue(keyspace, db, slot, entry, mode) !== 0) return false;
+  }
+  const prefix = worthyPrefix(keyspace, entry, isForced);
+  if (prefix >= 0) shortenKey(keyspace, db, slot, entry, prefix);
+  return false;
+}
+
+/** Returns the prefix for which an entry is worth rewriting, or -1. */
+export function worthyPrefix(keyspace: Keyspace, entry: number, isForced: boolean): number {
+  const prefix = prefixFor(keyspace.arena, entry);
+  if (prefix < 0 || isForced) return prefix;
+  return prefixLength(keyspace.arena, prefix) >= keyspace.entryBytes(entry) * prefixShareMin ? prefix : -1;
+}
+
+function compressNode(keyspace: Keyspace, db: number, entry: number): boolean {
   const { arena } = keyspace;
-  const former = chargeTo(db);
+  const open = arena.open(entry);
+  const hasMore = unnoticed(db, () => keyspace.kindOf(entry).compressSome!(entry));
+  arena.open(open);
+  return hasMore;
+}
+
+/** Gives a key a prefix, unless there is no memory for its new entry. */
+function shortenKey(keyspace: Keyspace, db: number, slot: number, entry: number, prefix: number): void {
+  const { arena } = keyspace;
+  const shape = { prefix, hasExpiryRoom: hasExpiryRoom(arena, entry) };
   try {
-    const fresh = rewriteEntry(keyspace, db, slot, entry, { prefix, hasExpiryRoom: hasExpiryRoom(arena, entry) });
-    keyspace.candidates.update(db, fresh);
-    return fresh;
+    unnoticed(db, () => keyspace.candidates.update(db, rewriteEntry(keyspace, db, slot, entry, shape)));
   } catch (error) {
     if (!(error instanceof ArenaFullError)) throw error;
-    return 0;
   } finally {
     arena.open(0);
-    chargeTo(former);
   }
 }
 
 /** Whether a value has nodes, some of which may be plain. */
-export function mayCompressNodes(keyspace: Keyspace, entry: number): boolean {
+function mayCompressNodes(keyspace: Keyspace, entry: number): boolean {
   const { arena } = keyspace;
   const type = typeOf(arena, entry);
   const hasNodes = type === ValueType.stream || (type === ValueType.list && !isFlat(keyspace, entry));

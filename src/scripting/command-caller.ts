@@ -12,7 +12,7 @@ import { CommandFlag, mayWrite } from '../commands/table/command.ts';
 import {
   arityOf, flagsOf, hasExtraWord, lookupForClient, lookupSubcommand, Place, placeOf,
 } from '../commands/table/table.ts';
-import { refusalOfScriptWrite } from '../commands/transactions/script-writes.ts';
+import { allowed, refusalOfScriptWrite } from '../commands/transactions/script-writes.ts';
 import { WholeEffects } from '../effects/whole-effects.ts';
 import type { ResultUse } from '../lua/call-forms.ts';
 import { countCopied, countSteps, look } from '../lua/countdown.ts';
@@ -45,8 +45,6 @@ export interface ScriptRun {
   /** The protocol in which the script's commands are answered. */
   resp: 2 | 3;
   hasWritten: boolean;
-  /** The databases in which the script has written, while any database has a limit. */
-  readonly writtenDatabases: number[];
 }
 
 /** The state of the commands of a suspended script. */
@@ -271,8 +269,8 @@ export class CommandCaller {
     else if (run.isReadOnly && (flags & mayWrite) !== 0) throw new CallRefusal(errors.readOnly);
     this.#request.slot = this.#keys.slotOf(this.#request, run.slots);
     if (this.journal.isRecording && !this.#isShort()) this.#requireWorker();
-    if (isWrite && !run.allowsOom && this.#call.control.checksRoom) this.#judgeRoom(run);
-    if (isWrite && !run.hasWritten) this.#beginWriting(run);
+    if (run.hasWritten) this.#call.runToEnd();
+    else if (isWrite) this.#beginWriting(run);
     return this.#answer(run, true);
   }
 
@@ -290,15 +288,14 @@ export class CommandCaller {
     if (refusal !== '') throw new CallRefusal(refusal);
   }
 
-  /** Judges the script's first write in each database by the limit of that database. */
-  #judgeRoom({ writtenDatabases }: ScriptRun): void {
+  /** Judges the script's first write by the limit of its database, unless a transaction has been admitted with it. */
+  #judgeRoom(): void {
     const call = this.#call;
-    const full = call.ofMade(this.#request, fullDatabase);
-    if (full >= 0 && !writtenDatabases.includes(full)) throw new CallRefusal(oom);
-    if (!writtenDatabases.includes(call.db)) writtenDatabases.push(call.db);
+    if (allowed.flags === 0 && call.ofMade(this.#request, fullDatabase) >= 0) throw new CallRefusal(oom);
   }
 
   #beginWriting(run: ScriptRun): void {
+    if (!run.allowsOom && this.#call.control.memory.isLimited) this.#judgeRoom();
     if (!this.#call.control.scripts.beginWriting(this.#call.participants[0]!)) throw new CallRefusal(errors.killed);
     run.hasWritten = true;
     this.#call.effects = this.#whole.begin(this.#call.effects);

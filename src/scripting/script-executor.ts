@@ -4,7 +4,6 @@
  *
  * A door suspends the script at the first look, and a worker resumes it (shard/script-handover.ts).
  */
-import { empty } from '../base/empty.ts';
 import type { Clock } from '../base/clock.ts';
 import type { LogLevel } from '../base/logger.ts';
 import { sourceStack } from '../base/source-stack.ts';
@@ -119,7 +118,7 @@ export class ScriptExecutor {
     this.scriptState = { random, json: new SharedJsonOptions(parts.store.jsonOptionsOf(ScriptKind.script)) };
     this.functionState = { random, json: new SharedJsonOptions(parts.store.jsonOptionsOf(ScriptKind.function)) };
     this.#run = {
-      isReadOnly: true, allowsOom: false, isStale: false, isMonitored: false, resp: 2, hasWritten: false, writtenDatabases: [],
+      isReadOnly: true, allowsOom: false, isStale: false, isMonitored: false, resp: 2, hasWritten: false,
       slots: { given: -1, crossesSlots: true, areGivenOnly: false, only: -1, served: -1 },
     };
     this.library = {
@@ -198,7 +197,6 @@ export class ScriptExecutor {
     run.allowsOom = flags.allowsOom;
     run.resp = 2;
     run.hasWritten = false;
-    empty(run.writtenDatabases);
     slots.given = slots.only = keyCount === 0 ? -1 : call.slot;
     slots.crossesSlots = flags.crossesSlots;
     slots.areGivenOnly =

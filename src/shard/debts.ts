@@ -1,15 +1,10 @@
 /**
  * Keeps garbage from piling up, however little time background work gets: a command that makes a shard grow frees as
- * many bytes of its garbage, which is unlinked values and what has expired, or compresses others
- * (docs/internals/background.md).
+ * many bytes of its garbage, which is unlinked values and what has expired (docs/internals/background.md).
  *
  * So a command pays in proportion to its own work, and one that only deletes pays nothing.
  */
-import { Setting } from '../channel/control.ts';
 import type { Call } from '../commands/call/call.ts';
-import { restore, restoreAsking } from '../commands/generic/dump.ts';
-import { rows } from '../commands/table/table.ts';
-import { IdleCompression } from '../eviction/idle-compression.ts';
 import type { MemoryGuard } from '../eviction/memory-guard.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { growth } from '../memory/growth.ts';
@@ -23,7 +18,6 @@ export class Debts {
   readonly #memory: MemoryGuard;
   readonly #saveWork: SaveWork;
   readonly #cycles: (ExpiryCycle | undefined)[];
-  readonly #compressions: (IdleCompression | undefined)[];
 
   constructor(parts: ShardParts, call: Call, memory: MemoryGuard, saveWork: SaveWork) {
     this.#parts = parts;
@@ -31,7 +25,6 @@ export class Debts {
     this.#memory = memory;
     this.#saveWork = saveWork;
     this.#cycles = parts.keyspaces.map(() => undefined);
-    this.#compressions = parts.keyspaces.map(() => undefined);
   }
 
   /** Pays in all shards of the command that has just ended. The effects of expiry follow the command's. */
@@ -51,18 +44,10 @@ export class Debts {
     const { control, deferred } = this.#parts;
     keyspace.unlinked.freeForGrowth();
     if (keyspace.arena.grownBytes > 0) this.#expireIn(keyspace);
-    this.#compressionOf(keyspace).payFor(keyspace.arena.grownBytes, this.#isLoading());
     keyspace.arena.forgetGrowth();
     if (control.memory.isLimited) this.#memory.limits.report(keyspace);
     // The worker answers clients that are blocked on a stream that has expired.
     if (keyspace.waits.hasReady) deferred.wakeShard(keyspace.shard);
-  }
-
-  /** Whether the command brings data that a server has held before, maybe compressed. */
-  #isLoading(): boolean {
-    const { control, id, db, slot } = this.#call;
-    if (rows[id] === restore || rows[id] === restoreAsking || control.settings[Setting.keepsAllKeys] === 1) return true;
-    return control.isHidden(slot) || db >= this.#parts.keyspaces[0]!.databaseCount;
   }
 
   /** A caching client with NOLOOP has to be told of these keys too, since its command has not named them. */
@@ -79,11 +64,6 @@ export class Debts {
     const isTapped = effectWriters[keyspace.shard]!.log.tapCount > 0;
     return worker !== undefined || !isTapped || this.#saveWork.admitsEviction(keyspace, entry);
   };
-
-  #compressionOf(keyspace: Keyspace): IdleCompression {
-    const { control, clock } = this.#parts;
-    return (this.#compressions[keyspace.shard] ??= new IdleCompression(keyspace, control, clock));
-  }
 
   #cycleOf(keyspace: Keyspace): ExpiryCycle {
     const { control, stats, clock } = this.#parts;

@@ -18,7 +18,7 @@ import type { LogControl } from '../effects/log-control.ts';
 import { payer } from '../keyspace/accounts.ts';
 import { changeMark } from '../keyspace/change-mark.ts';
 import { ArenaFullError } from '../memory/arena.ts';
-import { allowance, growth } from '../memory/growth.ts';
+import { allowance, endAllowance, growth } from '../memory/growth.ts';
 import { errnoText } from '../base/errno-text.ts';
 import { defect } from '../protocol/defect-errors.ts';
 import * as errors from '../protocol/errors.ts';
@@ -124,7 +124,7 @@ export class Executor {
     } else {
       // A transaction may yet be aborted.
       if (id !== execId) showLines(call);
-      if (reservedBytes > 0 && call.nowMs !== 0) this.#executeWithinProcess();
+      if (this.#isLimited && id !== execId && call.nowMs !== 0) this.#executeWithinProcess(reservedBytes > 0);
       else this.executeAllowed();
     }
     dropLines();
@@ -141,13 +141,14 @@ export class Executor {
     this.#parts.memory.afterCommand(call, id, db, reservedBytes);
   }
 
-  /** Executes a client's write, which gets the OOM error in place of memory that the process does not have. */
-  #executeWithinProcess(): void {
-    allowance.pages = this.#shard.control.memory.process.commandPages || -1;
+  /** Executes a client's command, which until its first write gets the OOM error for memory that the process lacks. */
+  #executeWithinProcess(grows: boolean): void {
+    allowance.mayRefuse = true;
+    if (grows) allowance.pages = this.#shard.control.memory.process.commandPages || -1;
     try {
       this.executeAllowed();
     } finally {
-      allowance.pages = -1;
+      endAllowance();
     }
   }
 
@@ -220,7 +221,7 @@ export class Executor {
     const removals = assertsAll ? forbiddenRemovals(call) : 0;
     while (!this.#callHandler(opened, position)) {
       if (this.#stream.opened === opened && freeAllUnlinked(call.heldKeyspaces())) continue;
-      call.fail(errors.oom);
+      this.#answerInstead(errors.oom, opened, position);
       break;
     }
     if (assertsAll && !this.#hasParts) assertHeldDataStays(call, removals);
@@ -283,7 +284,8 @@ export class Executor {
   /** Returns false if memory ran out, which leaves all as it was; `opened` and `position` are where the reply begins. */
   #callHandler(opened: number, position: number): boolean {
     const call = this.#call;
-    const hasLoans = this.#parts.memory.lendsTo(call);
+    const { loans } = this.#parts.memory;
+    const outer = loans.begin((flagsOf[call.id]! & CommandFlag.readonly) !== 0);
     try {
       if (this.#parts.readers.keepsKeys && (flagsOf[call.id]! & mayWrite) !== 0) this.#shard.taps.keep(call);
       payer.db = call.db;
@@ -293,7 +295,7 @@ export class Executor {
     } catch (error) {
       return this.#recover(error, opened, position);
     } finally {
-      if (hasLoans) this.#parts.memory.loans.end(call.heldKeyspaces(), changeMark.isSet);
+      loans.end(outer);
     }
   }
 

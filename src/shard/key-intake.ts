@@ -21,6 +21,7 @@ import { damagedValue, type KeyUse } from '../persistence/rdb/rdb-file.ts';
 import { RdbReader } from '../persistence/rdb/rdb-reader.ts';
 import { restoreFromFile } from '../persistence/rdb/restore-from-file.ts';
 import { readValue, type RestoreTarget } from '../persistence/rdb/value-codec.ts';
+import type { LoadRelief } from './load-relief.ts';
 
 export interface KeyCounts {
   keyCount: number;
@@ -38,16 +39,15 @@ export class KeyIntake implements KeyTarget, KeyPrefetch {
   readonly #ahead: KeysAhead;
   readonly #plan: StorePlan;
   readonly #call: Call;
-  readonly #afterEach: () => void;
+  readonly #relief: LoadRelief;
   readonly #dbOffset: number = 0;
   readonly #target: { -readonly [Name in keyof RestoreTarget]: RestoreTarget[Name] };
 
-  /** `afterEach` is called after each key. */
-  constructor(keyspace: Keyspace, call: Call, plan: StorePlan, afterEach: () => void) {
+  constructor(keyspace: Keyspace, call: Call, plan: StorePlan, relief: LoadRelief) {
     const onMended = (): void => call.stats.add(Counter.mendedValues, 1);
     this.#keyspace = keyspace;
     this.#ahead = new KeysAhead(call.keyspaces, call.control.locks);
-    this.#afterEach = afterEach;
+    this.#relief = relief;
     this.#plan = plan;
     this.#call = call;
     this.#dbOffset = plan.isStaged === true ? keyspace.databaseCount : 0;
@@ -78,7 +78,7 @@ export class KeyIntake implements KeyTarget, KeyPrefetch {
       if (!this.#plan.skipsUnreadable) throw damagedValue(error, name, { ...this.#plan, ...found.inFile, offset });
       this.counts.damagedCount++;
     }
-    this.#afterEach();
+    this.#relief.afterEach();
   }
 
   #store(found: FoundKey): void {
@@ -91,6 +91,8 @@ export class KeyIntake implements KeyTarget, KeyPrefetch {
     target.keyBytes = found.keyBytes;
     target.expiry = found.expiresAt === 0 ? 'none' : found.expiresAt;
     target.old = keyspace.find(db, found.slot, found.key, found.keyAt, found.keyBytes);
+    // The entry that is replaced has to stay where it is.
+    target.makeRoom = target.old === 0 ? this.#relief.makeRoom : undefined;
     const { inFile, rdbType } = found;
     if (inFile?.keepsExpiry === true) target.expiry = 'keep';
     const entry = inFile === undefined

@@ -3,6 +3,7 @@ import type { Clock } from '../base/clock.ts';
 import type { Step } from '../base/step.ts';
 import type { ShardLocks } from '../channel/shard-locks.ts';
 import { flagsOf } from '../commands/table/table.ts';
+import { changeMark } from '../keyspace/change-mark.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { Background, type Job } from './background.ts';
 import type { CompactionParts } from './compaction.ts';
@@ -67,7 +68,8 @@ export class ShardDuties {
     this.#shard = shard;
     this.#keyspace = keyspace;
     this.#locks = control.locks;
-    this.#orders = new ShardOrders(keyspace, effectLog, taps, context, clock);
+    const giveBack = (): void => this.#jobs.giveBackIfUrgent();
+    this.#orders = new ShardOrders(keyspace, effectLog, taps, context, { clock, memory: shard.memory, giveBack });
     this.#runner = new Runner({ control, deferred: shards.deferred, shardAt });
     this.#indexingStep = new TimedStep(control.locks, clock);
     this.#jobs = new ShardJobs({
@@ -188,11 +190,12 @@ export class ShardDuties {
 
   #stepIndexes(step: Step): boolean {
     const { loans } = this.#shard.memory;
-    loans.begin([this.#keyspace]);
+    changeMark.isSet = false;
+    const outer = loans.begin(true);
     try {
       return this.indexes.step(step);
     } finally {
-      loans.end([this.#keyspace], false);
+      loans.end(outer);
     }
   }
 }

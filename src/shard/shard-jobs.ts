@@ -1,6 +1,6 @@
 /** The background work of one shard, as jobs for background.ts. */
 import type { Clock } from '../base/clock.ts';
-import type { Step } from '../base/step.ts';
+import { endlessStep, type Step } from '../base/step.ts';
 import { memoryReturn, residentBytesOf, ringShrinkSeconds } from '../base/system-memory.ts';
 import { type Control, Setting } from '../channel/control.ts';
 import { Counter, type ShardStats } from '../channel/shard-stats.ts';
@@ -106,7 +106,10 @@ export class ShardJobs {
         stepMs: () => control.settings[Setting.defragStepUs]! / 1000,
         isAwaited: () => this.#compaction.isUrgent,
       },
-      { restMs: () => nowIf(!taps.areOpen && compression.isDue), run: (step) => compression.step(step) },
+      {
+        restMs: () => nowIf(!taps.areOpen && !control.backgroundBudget.isBusy && compression.isDue),
+        run: (step) => compression.step(step),
+      },
       {
         restMs: () => nowIf(this.#mustTidyFiles || this.#mustProbeDisk),
         run: () => this.#tidyFiles(),
@@ -135,6 +138,13 @@ export class ShardJobs {
   purge(): void {
     this.#secondsSinceShrink = ringShrinkSeconds;
     this.#isPurging = this.#mustReturnMemory = true;
+  }
+
+  /** Compacts the shard and returns its free pages at once, if the process is short of memory. It needs the lock. */
+  giveBackIfUrgent(): void {
+    if (!this.#compaction.isUrgent) return;
+    this.#compaction.step(endlessStep);
+    while (this.#pageReturn.step(this.#parts.clock.now(), true));
   }
 
   get isPurging(): boolean {

@@ -35,7 +35,7 @@ import { latin1 } from '../protocol/ascii.ts';
 import { BufferSink } from '../protocol/buffer-sink.ts';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
 import { emitKeyspace, emitNodeWide } from './base-emitter.ts';
-import { loadRelief } from '../eviction/load-relief.ts';
+import { type LoadParts, LoadRelief } from './load-relief.ts';
 import { measureSlots, type SlotMeasurement } from './slot-memory.ts';
 import { type KeyCounts, KeyIntake } from './key-intake.ts';
 import { scanKeySizes, type SizeCursor } from './key-sizes.ts';
@@ -95,20 +95,21 @@ export class ShardOrders {
   /** Takes the replies of replayed commands, of which only errors are read. */
   readonly #replies = new BufferSink();
   readonly #clock: Clock;
-  readonly #relieve: () => void;
+  readonly #relief: LoadRelief;
   #reading: ChunkReading | undefined;
   /** Whether the hidden databases have data that waits for `end-load`. */
   #hasHidden = false;
 
   constructor(
-    keyspace: Keyspace, log: EffectLog, taps: Taps, context: Omit<CallContext<Call>, 'reply'>, clock: Clock,
+    keyspace: Keyspace, log: EffectLog, taps: Taps, context: Omit<CallContext<Call>, 'reply'>,
+    parts: LoadParts & { readonly clock: Clock },
   ) {
-    this.#clock = clock;
-    this.#relieve = loadRelief(keyspace, { ...context, clock });
+    this.#clock = parts.clock;
     this.#keyspace = keyspace;
     this.#log = log;
     this.#taps = taps;
     this.#call = new Call({ ...context, reply: new ReplyWriter(this.#replies) }, noEffects);
+    this.#relief = new LoadRelief(keyspace, this.#call, parts);
   }
 
   /** Whether a load has state in this worker. */
@@ -209,13 +210,13 @@ export class ShardOrders {
   #loadLog(plan: OwnPlan): LogReport {
     const { shard, databaseCount } = this.#keyspace;
     const storePlan = storePlanOf(plan, shard, databaseCount);
-    const intake = new KeyIntake(this.#keyspace, this.#call, storePlan, this.#relieve);
+    const intake = new KeyIntake(this.#keyspace, this.#call, storePlan, this.#relief);
     return loadShard(diskFiles, plan, shard, this.#replayTarget(storePlan, intake), keyArgumentOf);
   }
 
   #storeChunk({ plan, memory, first, forMs }: ChunkShare): StoreOutcome {
     const { keyDelayUs = 0, isStaged = false } = plan;
-    const intake = new KeyIntake(this.#keyspace, this.#call, plan, this.#relieve);
+    const intake = new KeyIntake(this.#keyspace, this.#call, plan, this.#relief);
     const target = this.#replayTarget(plan, intake);
     const chunk = new ChunkReader(memory, first);
     const endMs = this.#clock.uptimeMs() + forMs;
@@ -261,7 +262,7 @@ export class ShardOrders {
       apply: (effect, slot) => {
         expectDatabase(plan, effect.db);
         this.#replay(effect.db, effect, slot);
-        this.#relieve();
+        this.#relief.afterEach();
       },
       changeFunctions: (effect) => this.#replay(0, effect, 0),
       flush: (db, modulus, residue) => {

@@ -22,8 +22,6 @@ const nodeBytesMin = 64;
 export const nodeBytesMax: number = 128 * 1024;
 /** A node has to shrink to this share of its size. */
 const shareMax = 7 / 8;
-/** While a value is in use, so many nodes stay plain at its ends. */
-export const plainEndNodes = 16;
 /** A copy has room for its owner's header before the node. */
 export const copyHeaderBytes = 12;
 /** The copies that a thread keeps. A reader is done with one long before so many others have been made. */

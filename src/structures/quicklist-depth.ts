@@ -2,71 +2,59 @@
  * Keeps the chunks of quicklists compressed that have at least `depth` others on either side, as list-compress-depth does in Redis. With 0
  * nothing is compressed. A compressed chunk that comes near an end stays so until it is changed.
  *
- * Without a depth, value-compression takes the chunks that pushes or a load leave far from both ends, and those of an
- * idle list (`compressSome`). Pushes leave them plain during a burst of growth.
+ * Also settles the chunks that a change in the middle has expanded, after value-compression had compressed them.
  */
 import type { Arena } from '../memory/arena.ts';
 import { COPIED, readChunk } from './compressed-chunk.ts';
 import { countEqual, isCompressed } from './list-chunk.ts';
 import type { ListpackValue } from './listpack-value.ts';
-import { plainEndNodes } from './packed-node.ts';
 import type { Quicklist } from './quicklist.ts';
-import { Trend, trendOf } from './trend.ts';
 
 interface DepthLimits {
   readonly listCompressDepth: number;
-  readonly valueCompression?: number;
 }
-
-/** It takes as long to pass so many compressed chunks as to compress one. */
-const passedChunksMax = 64;
 
 export class QuicklistDepth {
   readonly #arena: Arena;
   readonly #lists: Quicklist;
   readonly #limits: DepthLimits;
+  readonly #packsAgain: () => boolean;
 
-  constructor(arena: Arena, lists: Quicklist, limits: DepthLimits) {
+  /** `packsAgain` tells whether expanded chunks have to be compressed again at once. */
+  constructor(arena: Arena, lists: Quicklist, limits: DepthLimits, packsAgain: () => boolean) {
     this.#arena = arena;
     this.#lists = lists;
     this.#limits = limits;
+    this.#packsAgain = packsAgain;
   }
 
   /** Compresses the chunk that a new one at an end has pushed inwards. */
   compressBehindEnd(list: number, isLeft: boolean): void {
-    const depth = trendOf(this.#arena) === Trend.growing ? this.#limits.listCompressDepth : this.#depthOfNew();
+    const depth = this.#limits.listCompressDepth;
     if (depth === 0) return;
     const index = isLeft ? this.#forward(list, 0, depth) : this.#back(list, this.#lists.count(list), depth) - 1;
-    this.compress(list, index, index + 1, depth);
+    this.compress(list, index, index + 1);
   }
 
-  /** Compresses a list that was put together from chunks. */
-  compressAll(list: number): void {
-    this.compress(list, 0, this.#lists.count(list), this.#depthOfNew());
+  /** Follows a change of the chunk of an element, and of `reach` more on either side. */
+  afterChangeAround(list: number, index: number, reach: number): void {
+    if (this.#limits.listCompressDepth === 0 && !this.#lists.hasCompressed(list)) return;
+    this.afterChange(list, this.#back(list, index + 1, reach + 1), this.#forward(list, index, reach + 1));
   }
 
-  /** Compresses the next plain chunk from the element at `index` on. Returns the index behind it, or -1 at the end. */
-  compressSome(list: number, index: number): number {
+  /** Follows a change of the chunks with the elements from `from` to before `to`. */
+  afterChange(list: number, from: number, to: number): void {
     const lists = this.#lists;
-    let at = index;
-    for (let left = passedChunksMax; left > 0 && at < lists.count(list); left--) {
-      lists.locate(list, at);
-      at = lists.first + lists.size;
-      if (isCompressed(this.#arena.i32, lists.chunk)) continue;
-      lists.compress(list);
-      break;
-    }
-    return at < lists.count(list) ? at : -1;
-  }
-
-  /** Compresses the chunk of an element, and `reach` more on either side. */
-  compressAround(list: number, index: number, reach: number): void {
-    if (this.#limits.listCompressDepth !== 0) this.compress(list, this.#back(list, index + 1, reach + 1), this.#forward(list, index, reach + 1));
+    this.compress(list, from, to);
+    if (!lists.hasCompressed(list) || lists.count(list) === 0) return;
+    if (this.#packsAgain()) lists.compressAgain(list, from, to);
+    else lists.forgetTried(list);
   }
 
   /** Compresses the chunks with the elements from `from` to before `to`, as far as they are deep enough. */
-  compress(list: number, from: number, to: number, depth: number = this.#limits.listCompressDepth): void {
+  compress(list: number, from: number, to: number): void {
     const lists = this.#lists;
+    const depth = this.#limits.listCompressDepth;
     if (depth === 0) return;
     const end = Math.min(to, this.#back(list, lists.count(list), depth));
     for (let index = Math.max(from, this.#forward(list, 0, depth)); index < end; index = lists.first + lists.size) {
@@ -75,27 +63,43 @@ export class QuicklistDepth {
     }
   }
 
-  /** Does what Quicklist.removeEqual does. The chunks that change are expanded first, so nothing is removed if it throws ArenaFullError. */
+  /**
+   * Does what Quicklist.removeEqual does, and expands one chunk at a time. Nothing is removed if it throws
+   * ArenaFullError.
+   */
   removeEqual(list: number, value: ListpackValue, limit: number, fromTail: boolean): number {
     const lists = this.#lists;
     if (!lists.hasCompressed(list)) return lists.removeEqual(list, value, limit, fromTail);
-    const count = lists.count(list);
-    let [from, to] = [count, 0];
-    for (let passed = 0, met = 0; passed < count && met < limit; passed += lists.size) {
-      lists.locate(list, fromTail ? count - 1 - passed : passed);
-      const equal = this.#countEqual(lists.chunk, value);
-      if (equal === 0) continue;
-      met += equal;
-      lists.expand(list);
-      [from, to] = [Math.min(from, lists.first), Math.max(to, lists.first + lists.size)];
+    if (!this.#arena.hasRoom(0)) this.#expandEqual(list, value, limit, fromTail);
+    let removed = 0;
+    for (let passed = 0; passed < lists.count(list) && removed < limit;) {
+      lists.locate(list, fromTail ? lists.count(list) - 1 - passed : passed);
+      const { first, size } = lists;
+      const met = this.#countEqual(lists.chunk, value);
+      const taken = Math.min(met, limit - removed);
+      if (taken === size) {
+        lists.dropChunk(list);
+      } else if (taken > 0) {
+        lists.changeChunk(list, lists.chunks.removeEqual(lists.expand(list), value, fromTail ? met - taken : 0, taken));
+        this.afterChange(list, first, first + 1);
+      }
+      removed += taken;
+      passed += size - taken;
     }
-    const removed = lists.removeEqual(list, value, limit, fromTail);
-    this.compress(list, from, to - removed);
     return removed;
   }
 
-  #depthOfNew(): number {
-    return this.#limits.listCompressDepth || (this.#limits.valueCompression === 1 ? plainEndNodes : 0);
+  /** In an arena that is nearly full, all chunks that will change are expanded before the first one does. */
+  #expandEqual(list: number, value: ListpackValue, limit: number, fromTail: boolean): void {
+    const lists = this.#lists;
+    const count = lists.count(list);
+    lists.forgetTried(list);
+    for (let passed = 0, met = 0; passed < count && met < limit; passed += lists.size) {
+      lists.locate(list, fromTail ? count - 1 - passed : passed);
+      const equal = this.#countEqual(lists.chunk, value);
+      met += equal;
+      if (equal > 0) lists.expand(list);
+    }
   }
 
   #countEqual(chunk: number, value: ListpackValue): number {

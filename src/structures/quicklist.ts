@@ -8,7 +8,8 @@
  *     │         │        │        │        │ a weighted sequence's root        │
  *     └─────────┴────────┴────────┴────────┴─────────────────┴─────────────────┘
  *
- * A last word is 1 once the list has had a compressed chunk (quicklist-depth.ts).
+ * A further word is 1 once the list has had a compressed chunk (quicklist-depth.ts). The last two are the range of the
+ * chunks in between that compression has tried, in positions of their sequence.
  *
  * Both ends can be reached directly, so pushing and popping are O(1); an index is found in O(log chunks). A list of one chunk has
  * no tail, and an empty one has no head. No chunk is ever empty. Nodes begin and end in the same places as in Redis
@@ -32,7 +33,9 @@ const TAIL = 2;
 const FILL = 3;
 const BETWEEN = 4;
 const HAS_COMPRESSED = 6;
-const LIST_BYTES = 28;
+const TRIED_FROM = 7;
+const TRIED_TO = 8;
+const LIST_BYTES = 36;
 
 export class Quicklist {
   readonly chunks: ListChunks;
@@ -60,7 +63,7 @@ export class Quicklist {
     i32[at + FILL] = fillOf(fill);
     i32[at + BETWEEN] = 0;
     i32[at + BETWEEN + 1] = 0;
-    i32[at + HAS_COMPRESSED] = 0;
+    i32[at + HAS_COMPRESSED] = i32[at + TRIED_FROM] = i32[at + TRIED_TO] = 0;
     return list;
   }
 
@@ -223,6 +226,36 @@ export class Quicklist {
     this.#arena.i32[list * 2 + HAS_COMPRESSED] = 1;
   }
 
+  /** Compresses a chunk next to those that have been tried. Returns false if there is none, and compresses the ends. */
+  compressNext(list: number): boolean {
+    const { i32 } = this.#arena;
+    const at = list * 2;
+    const [from, to] = [i32[at + TRIED_FROM]!, i32[at + TRIED_TO]!];
+    if (from === 0 && to === this.#between.total(at + BETWEEN)) {
+      if (this.count(list) > 0) this.#compressAt(list, 0);
+      if (i32[at + TAIL] !== 0) this.#compressAt(list, this.count(list) - 1);
+      return false;
+    }
+    this.#compressAt(list, countOf(i32, i32[at + HEAD]!) + (from > 0 ? from - 1 : to));
+    if (from > 0) i32[at + TRIED_FROM] = from - this.size;
+    else i32[at + TRIED_TO] = to + this.size;
+    return true;
+  }
+
+  /** Compresses the chunks with the elements from `from` to before `to` again, as far as they have been tried. */
+  compressAgain(list: number, from: number, to: number): void {
+    const { i32 } = this.#arena;
+    const headCount = countOf(i32, i32[list * 2 + HEAD]!);
+    const end = Math.min(to, headCount + i32[list * 2 + TRIED_TO]!);
+    let index = Math.max(from, headCount + i32[list * 2 + TRIED_FROM]!);
+    for (; index < end; index = this.first + this.size) this.#compressAt(list, index);
+  }
+
+  /** Has all chunks count as not tried. */
+  forgetTried(list: number): void {
+    this.#arena.i32.fill(0, list * 2 + TRIED_FROM, list * 2 + TRIED_TO + 1);
+  }
+
   /** Makes the chunk found one that can be changed, and returns it. Throws ArenaFullError. */
   expand(list: number): number {
     if (!this.tryExpand(list)) throw new ArenaFullError(sizeOf(this.#arena.i32, this.chunk));
@@ -273,7 +306,7 @@ export class Quicklist {
     const { chunk } = this;
     if (chunk === i32[at + HEAD]) this.#dropHead(at);
     else if (chunk === i32[at + TAIL]) this.#dropTail(at);
-    else this.#between.remove(at + BETWEEN, this.first - countOf(i32, i32[at + HEAD]!));
+    else this.#removeBetween(at, this.first - countOf(i32, i32[at + HEAD]!), this.size);
     i32[at + COUNT]! -= this.size;
     this.chunks.free(chunk);
   }
@@ -291,6 +324,7 @@ export class Quicklist {
       const position = this.first - countOf(i32, i32[at + HEAD]!);
       if (chunk !== this.chunk) this.#between.setRef(at + BETWEEN, position, chunk);
       if (difference !== 0) this.#between.addWeight(at + BETWEEN, position, difference);
+      this.#shiftTried(at, position, difference);
     }
     i32[at + COUNT]! += difference;
     this.chunk = chunk;
@@ -314,6 +348,25 @@ export class Quicklist {
       this.chunks.free(fresh);
       throw error;
     }
+    const isBefore = position === this.#arena.i32[list * 2 + TRIED_FROM];
+    this.#shiftTried(list * 2, isBefore ? -1 : position, countOf(this.#arena.i32, moved));
+  }
+
+  #removeBetween(at: number, position: number, count: number): void {
+    this.#between.remove(at + BETWEEN, position);
+    this.#shiftTried(at, position, -count);
+  }
+
+  /** Follows a change of the number of elements of the chunk that begins at `position`. */
+  #shiftTried(at: number, position: number, difference: number): void {
+    const { i32 } = this.#arena;
+    if (position < i32[at + TRIED_TO]!) i32[at + TRIED_TO]! += difference;
+    if (position < i32[at + TRIED_FROM]!) i32[at + TRIED_FROM]! += difference;
+  }
+
+  #compressAt(list: number, index: number): void {
+    this.locate(list, index);
+    this.compress(list);
   }
 
   #dropHead(at: number): void {
@@ -322,7 +375,7 @@ export class Quicklist {
     if (between.total(at + BETWEEN) > 0) {
       between.find(at + BETWEEN, 0);
       i32[at + HEAD] = between.ref;
-      between.remove(at + BETWEEN, 0);
+      this.#removeBetween(at, 0, between.weight);
     } else {
       i32[at + HEAD] = i32[at + TAIL]!;
       i32[at + TAIL] = 0;
@@ -339,7 +392,7 @@ export class Quicklist {
     }
     between.find(at + BETWEEN, last);
     i32[at + TAIL] = between.ref;
-    between.remove(at + BETWEEN, last);
+    this.#removeBetween(at, between.first, between.weight);
   }
 
   #stand(chunk: number, first: number, size: number): void {

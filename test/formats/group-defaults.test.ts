@@ -2,7 +2,7 @@
 import { copyFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import { hasFormerDefaults } from '../../src/server/group/group-settings.ts';
+import { hasFormerDefaults, withPresentDefaults } from '../../src/server/group/group-settings.ts';
 import { printStateFile, readStateFile } from '../../src/server/group/state-file.ts';
 import { digestsOf } from '../../src/server/settings/items.ts';
 import { ask, claimPorts, killMembers, nameAt, restart, settled, startMember } from '../group/members.ts';
@@ -25,7 +25,7 @@ test('the defaults of rc.4 give way once, unless a file names them', async () =>
   const get = async (directive: string) => ((await ask(member, 'CONFIG', 'GET', directive)) as string[])[1];
   await until('values are compressed', async () => (await get('value-compression')) === 'yes');
   const others = ['value-compression-idle', 'search-on-timeout', 'search-max-prefix-expansions', 'search-min-prefix'];
-  expect(await Promise.all(others.map(get))).toEqual(['5', 'fail', '2147483648', '2']);
+  expect(await Promise.all(others.map(get))).toEqual(['300', 'fail', '2147483648', '2']);
   await ask(member, 'CONFIG', 'SET', 'value-compression', 'no');
   await member.kill();
   await settled([(member = await restart(member))]);
@@ -33,10 +33,17 @@ test('the defaults of rc.4 give way once, unless a file names them', async () =>
   expect(await get('value-compression')).toBe('no');
 });
 
+test('the idle time of rc.5 gives way once, unless a file names it', () => {
+  const stored = rosterIn('group-defaults/group-6379.json').settings!;
+  const named = { ...stored, declared: { ...stored.declared, 'value-compression-idle': 'a digest' } };
+  const idleTimes = [stored, named].map((each) => withPresentDefaults(each).directives['value-compression-idle']);
+  expect(idleTimes).toEqual(['300', '5']);
+  expect([stored, withPresentDefaults(stored)].map(hasFormerDefaults)).toEqual([true, false]);
+});
+
 test("a new group's file awaits the majority's maxmemory", async () => {
   const group = new PlayedSettings();
   group.stored = rosterIn('group-defaults/group-6379.json').settings!;
-  expect(hasFormerDefaults(group.stored)).toBe(false);
   await group.roll('maxmemory 400');
   expect(group.get('maxmemory')).toBe('400');
 });

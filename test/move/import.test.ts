@@ -138,7 +138,7 @@ describe.each(hasRedis() ? ['redis', ...longOnly('tessera')] : ['tessera'])('fro
     await to.call('CONFIG', 'SET', 'value-compression', 'yes', 'value-compression-idle', 0);
     const expectedKib = Number(/About ([\d.]+)K/.exec(output)![1]);
     await until('the keys are as small as expected', async () => (await usedKib()) < 1.15 * expectedKib);
-    await to.call('CONFIG', 'SET', 'value-compression-idle', 5);
+    await to.call('CONFIG', 'SET', 'value-compression-idle', 300);
   });
 
   test.runIf(isLong).each([[[]], [['--scan']]])('long values pass in pieces, with %j', async (options) => {

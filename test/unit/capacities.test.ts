@@ -95,7 +95,7 @@ const others: Record<string, readonly string[]> = {
     'pipeline entryBytes',
     'broker overheadBytes',
     'arrival distanceBytes',
-    'idle-compression probedKeyBytesMax',
+    'key-sweep sampledKeyBytesMax',
     'batch-order shortBytes',
     'given-keys variablesMax',
     'placement sourceBytesMax',

@@ -31,7 +31,9 @@ const mayImport: Record<string, readonly string[]> = {
   acl: ['commands', 'structures', 'protocol', 'channel', 'config', 'base'],
   families: ['family-facts', 'commands', 'persistence', 'keyspace', 'cold', 'structures', 'memory', 'protocol', 'effects', 'channel', 'base'],
   commands: ['family-facts', 'messages', 'persistence', 'keyspace', 'structures', 'protocol', 'effects', 'channel', 'base'],
-  eviction: ['persistence', 'commands', 'keyspace', 'cold', 'structures', 'effects', 'channel', 'base'],
+  eviction: [
+    'persistence', 'commands', 'keyspace', 'cold', 'structures', 'memory', 'protocol', 'effects', 'channel', 'base',
+  ],
   shard: ['eviction', 'scripting', 'persistence', 'commands', 'keyspace', 'cold', 'structures', 'memory', 'protocol', 'effects', 'channel', 'base'],
   persistence: ['keyspace', 'cold', 'structures', 'memory', 'protocol', 'effects', 'channel', 'config', 'base'],
   lifecycle: ['config', 'base'],

@@ -3,6 +3,7 @@ import { KeyEvent } from '../../effects/key-events.ts';
 import { ValueType, valueLength, valueOffset } from '../../keyspace/entry.ts';
 import * as errors from '../../protocol/errors.ts';
 import { logVerbatim } from '../log-change.ts';
+import { bytesToReach } from '../call/added-bytes.ts';
 import type { Call } from '../call/call.ts';
 import { growString } from '../string/grow-string.ts';
 import { elementsOfGrowth } from '../call/weights.ts';
@@ -12,6 +13,7 @@ import { shardRow } from './family.ts';
 export const setbit = shardRow('setbit', {
   arity: 4, flags: ['write', 'denyoom'], keys: 'RW access update',
   weigh: (call) => elementsOfGrowth(call, Math.floor(call.int(2) / 8) + 1),
+  addedBytes: (call) => bytesToReach(call, call.int(2) / 8),
   since: '2.2.0', summary: 'Sets or clears a bit of a string value, which grows as needed; returns what the bit was.',
   syntax: 'SETBIT key offset value',
   movesValue: true,

@@ -1,6 +1,7 @@
 /** BITOP: a bitwise operation over strings, whose keys may live on several shards, stored under another key. */
 import { empty } from '../../base/empty.ts';
 import { StringEncoding, ValueType, valueLength, valueOffset } from '../../keyspace/entry.ts';
+import { holdAllValues } from '../../keyspace/lending.ts';
 import type { Arena } from '../../memory/arena.ts';
 import * as errors from '../../protocol/errors.ts';
 import { AddressList } from '../../structures/address-list.ts';
@@ -31,6 +32,7 @@ class Sources implements BitSources {
   find(call: Call): boolean {
     this.#entries.clear();
     this.longestBytes = 0;
+    holdAllValues();
     for (let source = 0; source < call.argc - firstSource; source++) {
       const entry = call.findForRead(firstSource + source);
       const keyspace = call.keyspaceOf(firstSource + source);
@@ -94,7 +96,7 @@ function storeResult(call: Call, operation: BitOperation, bytes: number): void {
   const fresh = keyspace.strings.prepare(call.bytes, call.offset(2), call.length(2), bytes, StringEncoding.raw);
   const start = valueOffset(arena, fresh);
   combineBits(operation, sources, arena.u8, start, bytes);
-  keyspace.install(call.db, call.slotOf(2), call.findForWrite(2), fresh);
+  keyspace.install(call.db, call.slotOf(2), call.peek(2), fresh);
   call.touch(keyspace, fresh);
   logSet(call, 2, stringUnder(call, 2, fresh).of(arena.u8, start, bytes, StringEncoding.raw));
   call.reply.integer(bytes);

@@ -22,7 +22,8 @@ import type { CallContext } from './call-context.ts';
 import { noteUse } from './clock-after-use.ts';
 import { afterUpkeep, areAllFieldsOver, expireKey, isKeyOver, isOwnExpiryOver, needsUpkeep } from './expire-fields.ts';
 import type { CommandHost } from './command-host.ts';
-import { CommandFlag } from '../table/command.ts';
+import { CommandFlag, leavesValues } from '../table/command.ts';
+import { endAllowance } from '../../keyspace/change-mark.ts';
 import { accessClock, expiryOwner, ownExpiryFlag, typeOf } from '../../keyspace/entry.ts';
 import { type KeyAhead, KeysAhead } from '../../keyspace/keys-ahead.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
@@ -255,6 +256,15 @@ export class Call extends CallArguments {
     return result;
   }
 
+  /** Has the rest of a script executed whatever memory it needs, since it has written. */
+  runToEnd(): void {
+    endAllowance();
+  }
+
+  get flags(): number {
+    return this.#flagsOf[this.id]!;
+  }
+
   publish(isSharded: boolean): number {
     const count = publishMessage(this, isSharded);
     if (this.argc > 2) this.#replicas?.publish(this, isSharded);
@@ -328,16 +338,20 @@ export class Call extends CallArguments {
 
   /** The live entry of key argument `i` for reading (counts a hit or a miss, touches the access clock), or 0. */
   findForRead(i: number): number {
-    const entry = this.findUntouched(i);
+    const entry = this.#findCounted(i, true, 0);
     if (entry !== 0 && !this.noTouch) this.touch(this.keyspaceOf(i), entry);
     return entry;
   }
 
-  /** Finds an entry for reading, and leaves its access clock alone. Subscribers may be told of a key that is not there. */
+  /** Finds a key, and leaves its access clock and a cold value alone. Subscribers may be told of a missing key. */
   findUntouched(i: number, isTold = true): number {
+    return this.#findCounted(i, isTold, leavesValues);
+  }
+
+  #findCounted(i: number, isTold: boolean, flags: number): number {
     const keyspace = this.keyspaceOf(i);
     const slot = this.slotOf(i);
-    const entry = this.#live(keyspace, slot, this.findStored(keyspace, slot, i));
+    const entry = this.#live(keyspace, slot, this.findStored(keyspace, slot, i), this.db, flags);
     this.#countLookUp(entry !== 0);
     if (entry === 0 && isTold && (this.control.settings[Setting.eventClasses]! & KeyEvent.keyMiss.classes) !== 0) {
       this.news?.to(this.control.audience.doorsWith(Interest.keyEvents)).keyEvent(KeyEvent.keyMiss.index, this.db, this.bytes, this.offset(i), this.length(i));
@@ -349,24 +363,26 @@ export class Call extends CallArguments {
   findForWrite(i: number): number {
     const keyspace = this.keyspaceOf(i);
     const slot = this.slotOf(i);
-    const entry = this.#live(keyspace, slot, this.findStored(keyspace, slot, i));
+    const entry = this.#live(keyspace, slot, this.findStored(keyspace, slot, i), this.db, 0);
     if (entry !== 0) keyspace.accounts.openForWrite(this.db, entry);
     if (entry !== 0 && !this.noTouch) this.touch(keyspace, entry);
     return entry;
   }
 
-  /** The live entry of key argument `i` in any database, or 0. Neither its access clock nor the statistics change. */
+  /** The live entry of key argument `i` in any database, or 0. Its value may be cold, and nothing is counted. */
   peek(i: number, db: number = this.db): number {
     const keyspace = this.keyspaceOf(i);
     const slot = this.slotOf(i);
-    if (db === this.db) return this.#live(keyspace, slot, this.findStored(keyspace, slot, i));
-    return this.#live(keyspace, slot, keyspace.find(db, slot, this.bytes, this.offset(i), this.length(i)), db);
+    const entry = db === this.db
+      ? this.findStored(keyspace, slot, i)
+      : keyspace.find(db, slot, this.bytes, this.offset(i), this.length(i));
+    return this.#live(keyspace, slot, entry, db, leavesValues);
   }
 
   /** Finds the entry of a key that is no argument for reading; its shard is held. */
   findNamed(slot: number, key: Uint8Array, offset: number, length: number): number {
     const keyspace = this.keyspaceOfSlot(slot);
-    const entry = this.#live(keyspace, slot, keyspace.find(this.db, slot, key, offset, length));
+    const entry = this.#live(keyspace, slot, keyspace.find(this.db, slot, key, offset, length), this.db, 0);
     this.#countLookUp(entry !== 0);
     if (entry !== 0 && !this.noTouch) this.touch(keyspace, entry);
     return entry;
@@ -374,7 +390,7 @@ export class Call extends CallArguments {
 
   touch(keyspace: Keyspace, entry: number, db: number = this.db): void {
     if (accessClock(keyspace.arena, entry) === this.#accessClock) return;
-    noteUse(this, db, keyspace, entry, (this.#flagsOf[this.id]! & CommandFlag.write) !== 0);
+    noteUse(this, db, keyspace, entry, (this.flags & CommandFlag.write) !== 0);
   }
 
   /** Has `read` find the value of a view under key argument 1. */
@@ -405,7 +421,7 @@ export class Call extends CallArguments {
 
   /** Whether what is over stays where it is. */
   get isExpiryHeldBack(): boolean {
-    return this.isDataHeld && (this.#flagsOf[this.id]! & CommandFlag.write) === 0;
+    return this.isDataHeld && (this.flags & CommandFlag.write) === 0;
   }
 
   /** Removes an expired entry and leaves its DEL as an effect. Returns false if that is held back. */
@@ -463,9 +479,9 @@ export class Call extends CallArguments {
     return this.findStored(this.keyspaceOf(i), this.slotOf(i), i);
   }
 
-  #live(keyspace: Keyspace, slot: number, entry: number, db: number = this.db): number {
-    if (entry === 0 || !needsUpkeep(keyspace, entry, this, this.#flagsOf[this.id]!)) return entry;
+  #live(keyspace: Keyspace, slot: number, entry: number, db: number, flags: number): number {
+    if (entry === 0 || !needsUpkeep(keyspace, entry, this, this.flags | flags)) return entry;
     this.needsExclusiveLocks = this.sharesLocks;
-    return this.sharesLocks ? 0 : afterUpkeep(this, db, slot, entry, this.#flagsOf[this.id]!);
+    return this.sharesLocks ? 0 : afterUpkeep(this, db, slot, entry, this.flags | flags);
   }
 }

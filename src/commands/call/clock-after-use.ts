@@ -1,43 +1,42 @@
 /** The access clock of a key that a command uses, which is what the policy of its database and compression go by. */
 import { type Control, Setting } from '../../channel/control.ts';
 import { clockAfterCountedUse, clockOfSecond, idleMinutes, secondsBetween } from '../../keyspace/access-clock.ts';
-import { accessClock, inUseFlag, isCold, setAccessClock } from '../../keyspace/entry.ts';
+import { accessClock, isCold, setAccessClock, wasReadFlag } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
-import { Trend, trendOf } from '../../structures/trend.ts';
+import { asksLength } from '../table/command.ts';
 import type { Call } from './call.ts';
 
 type Now = Pick<Call, 'countedFromMs'>;
 
-/** A use repeats the one before within so many times the idle time, and a value that is used so stays plain as long. */
-export const repeatFactor = 12;
+/** While memory is short, reads make a value plain only if they follow each other within so many seconds. */
+const quickSeconds = 2;
 
-/**
- * A repeated use marks a key. In a shard that is being filled a write only keeps the mark, since many build one value.
- * Readers that share a lock may race here, which at worst loses a mark or one use of an LFU counter.
- */
-export function noteUse(call: Call, db: number, keyspace: Keyspace, entry: number, isWrite: boolean): void {
-  const { arena } = keyspace;
-  const clock = accessClock(arena, entry);
-  const isMarked = (arena.i32[entry * 2 + 2]! & inUseFlag) !== 0;
-  const isClocked = isWrite || clocksReads(call.control, db);
-  const counts = isMarked || !isWrite || trendOf(arena) === Trend.steady;
-  const marks = isClocked ? counts && isRepeatedUse(call, db, keyspace, clock) : !isCold(arena, entry);
-  if (marks !== isMarked) arena.i32[entry * 2 + 2]! ^= inUseFlag;
-  const next = isClocked ? clockAfterUse(call, db, clock) : clock;
-  if (next !== clock) setAccessClock(arena, entry, next);
+/** Readers that share a lock may race here, which at worst loses one use of an LFU counter. */
+export function noteUse(call: Call, db: number, { arena }: Keyspace, entry: number, isWrite: boolean): void {
+  if (isWrite || clocksReads(call.control, db)) {
+    const clock = accessClock(arena, entry);
+    const next = clockAfterUse(call, db, clock);
+    if (next !== clock) setAccessClock(arena, entry, next);
+  } else if (!isCold(arena, entry) && (arena.i32[entry * 2 + 2]! & wasReadFlag) === 0) {
+    arena.i32[entry * 2 + 2]! |= wasReadFlag;
+  }
 }
 
-/** Whether a read that is about to be noted repeats the use before. */
+/** Whether the current command counts as a read of a compressed value. Monitoring tools ask for every key's length. */
+export function countsAsRead(call: Call): boolean {
+  return !call.noTouch && (call.flags & asksLength) === 0;
+}
+
+/** Whether a read that is about to be noted follows soon after the use before. */
 export function isRepeatedRead(call: Call, db: number, keyspace: Keyspace, entry: number): boolean {
-  return !clocksReads(call.control, db) || isRepeatedUse(call, db, keyspace, accessClock(keyspace.arena, entry));
+  const { control } = call;
+  if (!clocksReads(control, db)) return true;
+  const seconds = secondsIdle(control, db, accessClock(keyspace.arena, entry), call);
+  if (seconds >= control.settings[Setting.compressionIdleSeconds]!) return false;
+  return seconds < quickSeconds || !keyspace.compressed.isMemoryShort();
 }
 
-/** While writers have to compress, a use has to follow sooner: a job that rewrites all keys must not mark them. */
-function isRepeatedUse(call: Call, db: number, { arena }: Keyspace, clock: number): boolean {
-  return isInUse(call.control, db, clock, call, trendOf(arena) === Trend.pressed ? 1 : repeatFactor);
-}
-
-/** Under an LRM policy a read leaves only a mark or a count, which the hand takes away (idle-compression.ts). */
+/** Under an LRM policy a read leaves only a mark or a count, which idle compression takes away. */
 export function clocksReads(control: Control, db: number): boolean {
   return control.policyOf(db).order !== 'lrm';
 }
@@ -52,13 +51,8 @@ export function clockAfterUse({ control, random, countedFromMs }: Call, db: numb
   return clockOfSecond(countedFromMs);
 }
 
-/**
- * Whether a key may have been used within `factor` times value-compression-idle. Under an LFU policy its clock has only
- * the minute.
- */
-export function isInUse(control: Control, db: number, clock: number, now: Now, factor = 1): boolean {
-  const seconds = control.countsUses(db)
-    ? Math.max(0, idleMinutes(clock, now.countedFromMs) - 1) * 60
-    : secondsBetween(clock, clockOfSecond(now.countedFromMs));
-  return seconds < control.settings[Setting.compressionIdleSeconds]! * factor;
+/** Returns the least time for which a key has not been used. Under an LFU policy its clock has only the minute. */
+export function secondsIdle(control: Control, db: number, clock: number, now: Now): number {
+  if (control.countsUses(db)) return Math.max(0, idleMinutes(clock, now.countedFromMs) - 1) * 60;
+  return secondsBetween(clock, clockOfSecond(now.countedFromMs));
 }

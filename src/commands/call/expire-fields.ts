@@ -18,7 +18,7 @@ import { comeBack } from '../../persistence/cold-values.ts';
 import type { ListpackValue } from '../../structures/listpack-value.ts';
 import { leavesValues } from '../table/command.ts';
 import type { Call } from './call.ts';
-import { isRepeatedRead } from './clock-after-use.ts';
+import { countsAsRead, isRepeatedRead } from './clock-after-use.ts';
 import { elementText, logElement } from './element.ts';
 
 /**
@@ -49,7 +49,7 @@ export function afterUpkeep(call: Call, db: number, slot: number, entry: number,
     expireFields(call, db, slot, entry, Infinity);
   }
   if ((flags & leavesValues) !== 0) return entry;
-  if (isCompressed(keyspace.arena, entry) && !call.noTouch) {
+  if (isCompressed(keyspace.arena, entry) && countsAsRead(call)) {
     keyspace.compressed.noteRead(entry, isRepeatedRead(call, db, keyspace, entry));
   }
   return comeBack(keyspace, db, slot, entry);

@@ -7,7 +7,7 @@ import { commandBytesMax, readsOfUse, smallBytesMax } from '../../keyspace/compr
 import { isCompressed } from '../../keyspace/entry.ts';
 import { hasFlatForm, viewOf } from '../../keyspace/value-view.ts';
 import type { Call } from './call.ts';
-import { isRepeatedRead } from './clock-after-use.ts';
+import { countsAsRead, isRepeatedRead } from './clock-after-use.ts';
 import { isKeyOver } from './expire-fields.ts';
 
 /**
@@ -23,12 +23,12 @@ export function readCompressed(call: Call, i: number, read: (call: Call) => void
   call.lookUps.decompressedBytes += bytes;
   if (bytes > smallBytesMax || call.lookUps.decompressedBytes > commandBytesMax) return false;
   if (isKeyOver(call, keyspace, entry)) return false;
-  if (!call.noTouch) {
+  if (countsAsRead(call)) {
     const followsQuickly = isRepeatedRead(call, call.db, keyspace, entry);
     if (followsQuickly && compressed.quickReads(entry) + 1 >= readsOfUse) return false;
     compressed.noteRead(entry, followsQuickly);
-    call.touch(keyspace, entry);
   }
+  if (!call.noTouch) call.touch(keyspace, entry);
   call.needsExclusiveLocks = false;
   call.readIn(viewOf(keyspace, entry), read);
   return true;

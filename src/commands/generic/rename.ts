@@ -6,6 +6,7 @@ import { familyTypeOf } from '../../keyspace/family-types.ts';
 import { areEqual } from '../../protocol/ascii.ts';
 import * as clusterErrors from '../../protocol/cluster-errors.ts';
 import * as errors from '../../protocol/errors.ts';
+import { bytesOfFirstKey } from '../call/added-bytes.ts';
 import type { Call } from '../call/call.ts';
 import { CommandOptions } from '../call/options.ts';
 import { oneKey } from '../table/key-specs.ts';
@@ -36,7 +37,7 @@ export const copy = shardRow('copy', {
   extent: Extent.all,
   since: '6.2.0', summary: 'Copies a value to another key.', syntax: 'COPY source destination [DB destination-db] [REPLACE]',
   complexity: 'O(N) with N bytes or elements of the value',
-  changesOtherDatabases: true,
+  changesOtherDatabases: true, addedBytes: bytesOfFirstKey,
   execute: copyKey,
 });
 
@@ -77,7 +78,7 @@ function renameKey(call: Call, onlyIfAbsent: boolean): void {
     else call.reply.ok();
     return;
   }
-  const isTaken = call.findForWrite(2) !== 0;
+  const isTaken = call.peek(2) !== 0;
   if (onlyIfAbsent && isTaken) {
     call.reply.integer(0);
     return;

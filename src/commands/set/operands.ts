@@ -7,6 +7,7 @@ import { SetCursor } from '../../keyspace/sets/set-cursor.ts';
 import type { Sets } from '../../keyspace/sets/sets.ts';
 import type { ListpackRows } from '../../structures/listpack-rows.ts';
 import type { ListpackValue } from '../../structures/listpack-value.ts';
+import { holdAllValues } from '../../keyspace/lending.ts';
 import type { Call } from '../call/call.ts';
 import { findCollection, wrongTypeEntry } from '../call/collection.ts';
 import { KeptInputs, sortBySize, totalSize } from '../call/inputs.ts';
@@ -42,6 +43,7 @@ const difference = { end: 0 };
 /** Finds the sets of the key arguments from `first` to before `end`. Returns undefined after WRONGTYPE. */
 export function readOperands(call: Call, first: number, end: number): Operand[] | undefined {
   const operands = kept.take(end - first);
+  holdAllValues();
   for (let i = first; i < end; i++) {
     const entry = findCollection(call, i, ValueType.set);
     if (entry === wrongTypeEntry) return undefined;

@@ -2,6 +2,7 @@
 import type { Float } from '../../base/float.ts';
 import { typeOf, ValueType } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
+import { holdAllValues } from '../../keyspace/lending.ts';
 import { SetCursor } from '../../keyspace/sets/set-cursor.ts';
 import { scoreOfElement } from '../../keyspace/sorted-sets/compact-form.ts';
 import type { ListpackRows } from '../../structures/listpack-rows.ts';
@@ -90,6 +91,7 @@ const kept = new KeptInputs(() => new Operand());
 /** Finds the operands that the `count` key arguments from `first` on are. Returns undefined after an error reply. */
 export function findOperands(call: Call, first: number, count: number): Operand[] | undefined {
   const operands = kept.take(count);
+  holdAllValues();
   for (let i = 0; i < count; i++) {
     if (operands[i]!.open(call, first + i, i)) continue;
     call.failType();

@@ -60,7 +60,7 @@ export function storeDraft(call: Call, event: KeyEvent, draft: number): void {
     keyspace.discard(draft);
     removeTarget(call, 1);
   } else {
-    keyspace.install(call.db, call.slotOf(1), call.findForWrite(1), draft);
+    keyspace.install(call.db, call.slotOf(1), call.peek(1), draft);
     call.touch(keyspace, draft);
     noteChange(call, 1, event);
     if (call.effects.enabled) emitValueAtomically(call.effects, call.db, keyspace, draft);

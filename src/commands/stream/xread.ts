@@ -1,5 +1,6 @@
 /** XREAD: entries of several streams behind given ids. */
 import { ValueType } from '../../keyspace/entry.ts';
+import { holdAllValues } from '../../keyspace/lending.ts';
 import { HeadWord } from '../../keyspace/streams/stream-head.ts';
 import * as streamErrors from '../../protocol/stream-errors.ts';
 import { ID_TEXT_BYTES, StreamId } from '../../structures/stream-id.ts';
@@ -46,6 +47,7 @@ export const xread = shardRow('xread', {
   execute(call) {
     const { options, counts } = inHand;
     if (!options.read(call, false)) return;
+    holdAllValues();
     for (let i = 0; i < options.keyCount; i++) if (!prepare(call, i, inHand)) return;
     let served = 0;
     for (let i = 0; i < options.keyCount; i++) if (measure(call, i, served === 0, inHand) > 0) served++;

@@ -5,6 +5,7 @@ import { countRead } from '../../keyspace/streams/lag.ts';
 import { consumerSeen, markActive } from '../../keyspace/streams/consumer-times.ts';
 import { lengthOf } from '../../keyspace/streams/stream-head.ts';
 import type { StreamCursor } from '../../keyspace/streams/stream-cursor.ts';
+import { holdAllValues } from '../../keyspace/lending.ts';
 import * as streamErrors from '../../protocol/stream-errors.ts';
 import { StreamId } from '../../structures/stream-id.ts';
 import { TreeCursor } from '../../structures/tree-cursor.ts';
@@ -61,6 +62,7 @@ export const xreadgroup = shardRow('xreadgroup', {
   mayWait: mayBlock, weigh: weighRead,
   execute(call) {
     if (!inHand.options.read(call, true)) return;
+    holdAllValues();
     inHand.isFirst = true;
     inHand.roomBytes = OVERHEAD_BYTES;
     inHand.names.groupAt = inHand.options.groupAt;

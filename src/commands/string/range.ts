@@ -4,6 +4,7 @@ import { KeyEvent } from '../../effects/key-events.ts';
 import { ValueType, valueLength, valueOffset } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import * as errors from '../../protocol/errors.ts';
+import { bytesToReach } from '../call/added-bytes.ts';
 import type { Call } from '../call/call.ts';
 import { peekValue } from '../call/extent.ts';
 import { Extent } from '../call/extent-kinds.ts';
@@ -30,6 +31,7 @@ export const substr = shardRow('substr', {
 export const setrange = shardRow('setrange', {
   arity: 4, flags: ['write', 'denyoom'], keys: 'RW update',
   weigh: (call) => elementsOfGrowth(call, call.int(2) + call.length(3)),
+  addedBytes: (call) => bytesToReach(call, call.int(2)),
   since: '2.2.0', summary: 'Overwrites a part of a string value, which grows as needed; creates the key if need be.',
   syntax: 'SETRANGE key offset value',
   complexity: 'O(1) for a small value argument, else O(M) with M its length; a value that has to move is copied.',

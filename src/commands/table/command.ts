@@ -18,6 +18,9 @@ export type { CommandText, FlagName, KeyLocation, KeySpec, KeyUse, RequestArgume
 /** Stands beside the flags of commands that leave the values of their keys alone. */
 export const leavesValues: number = 1 << 20;
 
+/** Stands beside the flags of reads that only return the length of a value. */
+export const asksLength: number = 1 << 23;
+
 /** Stands beside the flags of commands whose rows have `linkedKeys`. */
 export const followsLinks: number = 1 << 21;
 
@@ -82,6 +85,8 @@ export interface ShardCommand extends RowBase {
   readonly leavesValues?: true;
   /** Whether the size of the values does not matter to this call, with the keys as they are. Nothing changes. */
   readonly isQuickNow?: (call: Call) => boolean;
+  /** Returns the memory that this call is known to add beyond its arguments. Nothing changes. */
+  readonly addedBytes?: (call: Call) => number;
   /** Whether the client watches the keys from then on. */
   readonly leavesWatches?: true;
   /** Whether the command moves a large value now and then, although Redis counts its time as constant. */

@@ -5,7 +5,7 @@
  */
 import { assert, assertsAll } from '../../base/assert.ts';
 import {
-  CommandFlag, type CommandRow, type ContainerCommand, type DoorCommand, followsLinks, leavesValues,
+  asksLength, CommandFlag, type CommandRow, type ContainerCommand, type DoorCommand, followsLinks, leavesValues,
   type RequestArguments, type ShardCommand, sharesLock, usualQuickArgc,
 } from './command.ts';
 import { Extent } from '../call/extent-kinds.ts';
@@ -122,7 +122,12 @@ export function idOf(row: CommandRow): number {
 
 function ownFlags(row: CommandRow): number {
   const flags = ('leavesValues' in row ? leavesValues : 0) | ('linkedKeys' in row ? followsLinks : 0);
-  return readsInPlace(row) ? flags | sharesLock : flags;
+  return flags | (readsInPlace(row) ? sharesLock : 0) | (readsOnlyLength(row) ? asksLength : 0);
+}
+
+/** STRLEN, LLEN and their like take nothing but a key, and return none of its data. */
+function readsOnlyLength({ arity, flags, keys }: CommandRow): boolean {
+  return arity === 2 && flags.includes('readonly') && keys.length === 1 && !keys[0]!.flags.includes('access');
 }
 
 /** Other reads may build temporary values or fill caches. test/unit/commands/shared-reads.test.ts checks these. */

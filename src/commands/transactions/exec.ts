@@ -79,7 +79,7 @@ function countParts(call: Call): number {
 }
 
 function refusalOfDatabases(call: Call): string {
-  return call.control.checksRoom && call.host.fullDatabase() >= 0 ? errors.oom : '';
+  return call.control.memory.isLimited && call.host.fullDatabase() >= 0 ? errors.oom : '';
 }
 
 /** Ends the client's watches in the shards held. Returns true if one of its keys has been changed, or its time is over. */

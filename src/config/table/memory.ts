@@ -21,7 +21,7 @@ export const memoryOptions = {
   'cold-directory': text('', atStart),
   'maxmemory-cold': memory(0, 0, uint64Max),
   'value-compression': yesNo(true),
-  'value-compression-idle': integer(5, 0, 30 * 86_400),
+  'value-compression-idle': integer(300, 0, 30 * 86_400),
   'value-compression-dictionary': yesNo(true),
   'maxmemory-scripts': memoryOrPercent(foreign('the scripts of EVAL are limited by their number')),
   'maxmemory-samples': integer(5, 1, int32Max, harmless),

@@ -7,6 +7,7 @@ import { beginEffect, logVerbatim, noteChange } from '../../commands/log-change.
 import { ChangedKey } from '../../effects/changed-key.ts';
 import { changeMark } from '../../keyspace/change-mark.ts';
 import { typeOf } from '../../keyspace/entry.ts';
+import { holdAllValues } from '../../keyspace/lending.ts';
 import { ArenaFullError } from '../../memory/arena.ts';
 import { oom } from '../../protocol/errors.ts';
 import { eventNamed } from '../family-code.ts';
@@ -49,6 +50,7 @@ export function add(call: Call): void {
 export function madd(call: Call): void {
   if (call.argc % 3 !== 1) rejectArity(call);
   // What fails the whole command comes before the first change: a value that cannot be read from disk, and TRYAGAIN.
+  holdAllValues();
   for (let i = 1; i < call.argc; i += 3) {
     const entry = call.findForWrite(i);
     const keyspace = call.keyspaceOf(i);

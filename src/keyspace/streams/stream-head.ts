@@ -5,14 +5,17 @@
  *     node tree  length   tail   last id  greatest id   entries added  group tree  first id  producers  nodes of
  *                         node            deleted       high, low                            of unique  Redis's
  *                                                                                            entries    radix tree
+ *
+ * Word 22 is the number of nodes before the tail that compression has not tried, or more.
  */
 import { Purpose, type Arena } from '../../memory/arena.ts';
 
 export const HeadWord = {
   nodes: 0, length: 2, tail: 3, lastId: 4, maxDeletedId: 8, entriesAdded: 12, groups: 14, firstId: 16, producers: 20, radixNodes: 21,
+  untriedNodes: 22,
 } as const;
 
-const HEAD_WORDS = 22;
+const HEAD_WORDS = 23;
 
 /** Makes the head of an empty stream and returns its address. */
 export function createHead(arena: Arena): number {

@@ -91,6 +91,7 @@ function trimNode(streams: Streams, head: number, node: number, trimming: Trimmi
   streams.nodes.open(node, entry);
   const lengthAt = head * 2 + HeadWord.length;
   const asks = references !== 'keep' && streams.groups.count(head) > 0;
+  const wasPacked = streams.nodes.isPacked(node);
   let removed = 0;
   for (let position = entry.firstPosition; entry.read(position); position = entry.nextPosition()) {
     if (by === 'length' ? streams.arena.i32[lengthAt]! <= maxLength : entry.id.compare(minId) >= 0) break;
@@ -105,6 +106,7 @@ function trimNode(streams: Streams, head: number, node: number, trimming: Trimmi
   }
   if (removed > 0) {
     streams.nodes.countDeleted(node, removed);
+    if (wasPacked) streams.afterExpanding(head, node);
     trimming.firstKept.increment();
   }
   return removed;

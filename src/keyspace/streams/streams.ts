@@ -11,14 +11,14 @@ import { type BlockMover, moveEnd } from '../../memory/block-mover.ts';
 import { Purpose } from '../../memory/arena.ts';
 import { IdOrder } from '../../structures/id-order.ts';
 import { OrderedTree } from '../../structures/ordered-tree.ts';
-import { nodeBytesMax, plainEndNodes } from '../../structures/packed-node.ts';
+import { nodeBytesMax } from '../../structures/packed-node.ts';
 import { StreamEntry } from '../../structures/stream-entry.ts';
 import { StreamId } from '../../structures/stream-id.ts';
 import { StreamNodes, type NewEntry } from '../../structures/stream-nodes.ts';
-import { Trend, trendOf } from '../../structures/trend.ts';
 import { TreeCursor } from '../../structures/tree-cursor.ts';
 import { freeSomeOfTree } from '../../structures/tree-freeing.ts';
 import { setValueAddress, valueAddress } from '../entry.ts';
+import { type NodeHost, packsAgain } from '../node-packing.ts';
 import type { ValueKind } from '../value-kind.ts';
 import type { ValueLimits } from '../value-limits.ts';
 import { countAdded, createHead, HeadWord, lengthOf } from './stream-head.ts';
@@ -29,8 +29,6 @@ import { StreamGroups } from './stream-groups.ts';
 
 /** The most bytes of a node, and of an entry's fields and values together. */
 export const ENTRY_BYTES_MAX = 2 ** 30;
-/** It takes as long to pass so many compressed nodes as to compress one. */
-const passedNodesMax = 64;
 
 export class Streams implements ValueKind {
   readonly arena: Arena;
@@ -52,12 +50,11 @@ export class Streams implements ValueKind {
   readonly #cursor: StreamCursor;
   readonly #nodeCursor: TreeCursor;
   readonly #entry: StreamEntry;
-  readonly #isReplaying: () => boolean;
+  readonly #keyspace: NodeHost | undefined;
   readonly #id = new StreamId();
 
-  /** `isReplaying` is that of the keyspace. */
-  constructor(arena: Arena, limits: ValueLimits, isReplaying = (): boolean => false) {
-    this.#isReplaying = isReplaying;
+  constructor(arena: Arena, limits: ValueLimits, keyspace?: NodeHost) {
+    this.#keyspace = keyspace;
     this.arena = arena;
     this.#limits = limits;
     this.nodes = new StreamNodes(arena);
@@ -138,13 +135,16 @@ export class Streams implements ValueKind {
     return 'stream';
   }
 
-  /** The positions are the ranks of the nodes. */
-  compressSome(entry: number, position: number): number {
+  /** The first and the last node change all the time, so they are always tried, and last. */
+  compressSome(entry: number): boolean {
     const head = this.headOf(entry);
-    const count = this.nodeCount(head);
-    let rank = position;
-    while (rank < Math.min(count, position + passedNodesMax) && !this.#packAt(head, rank++));
-    return rank < count ? rank : -1;
+    const last = this.nodeCount(head) - 1;
+    if (last < 0) return false;
+    const untried = Math.min(last, this.arena.i32[head * 2 + HeadWord.untriedNodes]!);
+    this.arena.i32[head * 2 + HeadWord.untriedNodes] = Math.max(0, untried - 1);
+    this.#packAt(head, last - untried);
+    if (untried === 0 && last > 0) this.#packAt(head, 0);
+    return untried > 0;
   }
 
   savedBytes(entry: number): number {
@@ -213,7 +213,7 @@ export class Streams implements ValueKind {
    * command asks before its first change.
    */
   assureRoomToRemove(head: number, nodeCount: number): void {
-    if (this.arena.hasRoom(nodeCount * nodeBytesMax) || this.#isReplaying()) return;
+    if (this.arena.hasRoom(nodeCount * nodeBytesMax) || this.#keyspace?.isReplaying === true) return;
     const bytes = this.#savedBytesOf(head);
     if (bytes > 0 && !this.arena.hasRoom(bytes)) throw new ArenaFullError(bytes);
   }
@@ -241,16 +241,16 @@ export class Streams implements ValueKind {
     if (i32[at + HeadWord.length] === 1) id.store(i32, at + HeadWord.firstId);
   }
 
-  /** Links a node that comes behind all others, with the entries that it has. If it `packs`, an older one may shrink. */
-  linkNode(head: number, node: number, packs = true): void {
+  /** Links a node that comes behind all others, with the entries that it has. */
+  linkNode(head: number, node: number): void {
     const { i32 } = this.arena;
     this.#id.load(i32, node * 2);
     const root = head * 2 + HeadWord.nodes;
+    const untried = i32[head * 2 + HeadWord.untriedNodes]!;
     this.#tree.append(root, this.#id.ms, node);
     this.arena.i32[head * 2 + HeadWord.tail] = node;
     this.arena.i32[head * 2 + HeadWord.radixNodes]! += this.#radixNodes.shareOf(root, node);
-    const rank = this.nodeCount(head) - 1 - plainEndNodes;
-    if (packs && rank >= plainEndNodes && this.#limits.valueCompression === 1) this.#packAt(head, rank);
+    this.arena.i32[head * 2 + HeadWord.untriedNodes] = Math.min(this.nodeCount(head), untried + 1);
   }
 
   /**
@@ -263,11 +263,20 @@ export class Streams implements ValueKind {
     if (this.nodes.liveCount(node) === 1) {
       this.removeNode(head, node);
     } else {
+      const wasPacked = this.nodes.isPacked(node);
       this.nodes.markDeleted(node, cursor.entry.position);
       this.nodes.countDeleted(node, 1);
+      if (wasPacked) this.afterExpanding(head, node);
     }
     this.arena.i32[head * 2 + HeadWord.length]! -= 1;
     return true;
+  }
+
+  /** Has to be called when entries of a node that was packed have been deleted. */
+  afterExpanding(head: number, node: number): void {
+    if (node === this.firstNode(head)) return;
+    if (this.#keyspace !== undefined && packsAgain(this.#keyspace)) this.nodes.pack(node);
+    else this.arena.i32[head * 2 + HeadWord.untriedNodes] = this.nodeCount(head);
   }
 
   /** Deletes an entry as `delete` does, and sees to the stream's greatest deleted id and its first one. */
@@ -330,12 +339,9 @@ export class Streams implements ValueKind {
     out.copy(this.#entry.id);
   }
 
-  /** Returns false if the node is compressed already. */
-  #packAt(head: number, rank: number): boolean {
+  #packAt(head: number, rank: number): void {
     this.#nodeCursor.moveTo(head * 2 + HeadWord.nodes, rank);
-    if (this.nodes.isPacked(this.#nodeCursor.ref)) return false;
-    this.nodes.pack(this.#nodeCursor.ref);
-    return true;
+    if (!this.nodes.isPacked(this.#nodeCursor.ref)) this.nodes.pack(this.#nodeCursor.ref);
   }
 
   #savedBytesOf(head: number): number {
@@ -396,7 +402,7 @@ export class Streams implements ValueKind {
     const expectedBytes = tail === 0 ? 0 : Math.min(nodes.totalBytes(tail), this.#limits.streamNodeMaxBytes);
     const node = nodes.create(entry, expectedBytes);
     try {
-      this.linkNode(head, node, trendOf(this.arena) !== Trend.growing);
+      this.linkNode(head, node);
     } catch (error) {
       nodes.free(node);
       throw error;

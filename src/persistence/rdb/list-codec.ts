@@ -6,6 +6,7 @@
 import { encodingOf, valueAddress, ValueType } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { ListEncoding, type Lists } from '../../keyspace/lists.ts';
+import { compressWhileLoading } from '../../keyspace/node-packing.ts';
 import { COPIED, readChunk } from '../../structures/compressed-chunk.ts';
 import { bytesOf, type ChunkMemory, countOf, isCompressed, isPlain, sizeOf, startOf } from '../../structures/list-chunk.ts';
 import { LISTPACK_END } from '../../structures/listpack-encoding.ts';
@@ -20,6 +21,8 @@ import { eachOfZiplist } from './ziplist.ts';
 
 const PLAIN = 1;
 const PACKED = 2;
+/** The oldest form has no nodes. So many of its elements count as one. */
+const elementsPerNode = 128;
 const header = new Uint8Array(LISTPACK_HEADER_BYTES);
 const end = Uint8Array.of(LISTPACK_END);
 const value = new ListpackValue();
@@ -33,13 +36,15 @@ export const listCodec: TypeCodec = {
     writer.count(chunks.length);
     for (const chunk of chunks) writeChunk(writer, keyspace, chunk);
   },
-  read(reader, rdbType, { lists }, entry) {
+  read(reader, rdbType, keyspace, entry) {
+    const { lists } = keyspace;
     const list = lists.begin(entry);
     const nodeCount = rdbType === RdbType.listZiplist ? 1 : reader.countOf(1);
     for (let i = 0; i < nodeCount; i++) {
       if (rdbType === RdbType.listQuicklist2) readNode(reader, lists, list);
       else if (rdbType === RdbType.list) readElement(reader, lists, list);
       else readZiplist(reader, lists, list);
+      if (rdbType !== RdbType.list || i % elementsPerNode === 0) compressWhileLoading(keyspace, entry);
     }
     value.clear();
     lists.settle(entry, false);

@@ -2,12 +2,11 @@
 import { createHash } from 'node:crypto';
 import { Dictionaries } from '../../cold/dictionaries.ts';
 import { DictionaryTrainer } from '../../cold/dictionary-trainer.ts';
-import { prefixFor } from '../../keyspace/common-prefix.ts';
 import { Keyspace, slotCount } from '../../keyspace/keyspace.ts';
 import { Arena } from '../../memory/arena.ts';
 import { chargeTo } from '../../memory/payer.ts';
 import { KeyHash } from '../../structures/key-hash.ts';
-import { compressNodes, compressValue, mayCompress, mayCompressNodes, shortenKey } from '../compress-value.ts';
+import { shrinkKey } from '../compress-value.ts';
 import { BadFormatError } from './bad-format.ts';
 import { doubleMark, stringMark } from './module-data.ts';
 import { RdbReader } from './rdb-reader.ts';
@@ -58,11 +57,7 @@ export class PayloadScale {
   }
 
   #compress(entry: number): void {
-    const keyspace = this.#keyspace;
-    if (mayCompressNodes(keyspace, entry)) for (let at = 0; at >= 0;) at = compressNodes(keyspace, 0, entry, at);
-    if (mayCompress(keyspace, entry) && compressValue(keyspace, 0, 0, entry, { usesDictionary: true }) !== 0) return;
-    const prefix = prefixFor(keyspace.arena, entry);
-    if (prefix >= 0) shortenKey(keyspace, 0, 0, entry, prefix);
+    while (shrinkKey(this.#keyspace, 0, 0, entry, { usesDictionary: true }));
   }
 }
 

@@ -26,7 +26,7 @@ const garbageBytesMax = 2 * 2 ** 20;
  */
 export function restoreFromFile(files: Files, value: ValueInFile, rdbType: number, target: RestoreTarget): number {
   return withFile(files, value.path, 'read', (file) => {
-    const source = new FileSource(files, file, value.offset, value.length);
+    const source = new FileSource(files, file, value.offset, value.length, target.makeRoom);
     if (value.form === 'payload') return restorePayloadIn(source, value, target);
     const reader = RdbReader.from(source);
     if (value.form === 'string') return restoreString(target, (roomFor) => reader.copyInto(roomFor(value.length)));
@@ -60,6 +60,7 @@ function restoreString(target: RestoreTarget, fill: (roomFor: RoomFor) => void):
   let entry = 0;
   try {
     fill((length) => {
+      target.makeRoom?.(length);
       const string = new NewString().into(db, slot, expiry === 'keep' ? old : 0).under(key, keyAt, keyBytes);
       entry = keyspace.strings.reserve(string.of(key, 0, length, StringEncoding.raw, expiry));
       return arena.u8.subarray(valueOffset(arena, entry), valueOffset(arena, entry) + length);
@@ -78,9 +79,11 @@ class FileSource implements RdbSource {
   length: number;
   readonly #file: number;
   readonly #start: number;
+  readonly #makeRoom: RestoreTarget['makeRoom'];
   #garbageBytes = 0;
 
-  constructor(files: Files, file: number, start: number, length: number) {
+  constructor(files: Files, file: number, start: number, length: number, makeRoom: RestoreTarget['makeRoom']) {
+    this.#makeRoom = makeRoom;
     this.files = files;
     this.#file = file;
     this.#start = start;
@@ -90,6 +93,7 @@ class FileSource implements RdbSource {
   read(offset: number, count: number): Uint8Array {
     const length = Math.min(Math.max(count, windowBytes), this.length - offset);
     this.noteGarbage(length);
+    this.#makeRoom?.(length);
     const bytes = new Uint8Array(length);
     for (let done = 0; done < length;) {
       // One call reads less than 2 GiB.

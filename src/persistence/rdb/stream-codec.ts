@@ -13,6 +13,7 @@
  */
 import { ValueType } from '../../keyspace/entry.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
+import { compressWhileLoading } from '../../keyspace/node-packing.ts';
 import { writeLong64 } from '../../keyspace/streams/group-records.ts';
 import { HeadWord } from '../../keyspace/streams/stream-head.ts';
 import type { Streams } from '../../keyspace/streams/streams.ts';
@@ -46,9 +47,10 @@ export const streamCodec: TypeCodec = {
     streams.forEachNode(head, (node) => writeNode(writer, streams, node, opened));
     endStream(writer, streams, head);
   },
-  read(reader, rdbType, { streams }: Keyspace, entry) {
+  read(reader, rdbType, keyspace: Keyspace, entry) {
+    const { streams } = keyspace;
     const head = streams.create(entry);
-    readNodes(reader, streams, head);
+    readNodes(reader, keyspace, entry);
     readFacts(reader, rdbType, streams, head);
     readGroups(reader, rdbType, streams, head);
     if (rdbType >= RdbType.streamListpacks4) readProducers(reader, streams, head);
@@ -113,9 +115,10 @@ const nodeCheck = new NodeCheck();
 const nodeId = new StreamId();
 const lastId = new StreamId();
 
-function readNodes(reader: RdbReader, streams: Streams, head: number): void {
-  const start = reader.offset;
-  if (linkNodes(reader, streams, head)) return;
+function readNodes(reader: RdbReader, keyspace: Keyspace, entry: number): void {
+  const { streams } = keyspace;
+  const [head, start] = [streams.headOf(entry), reader.offset];
+  if (linkNodes(reader, keyspace, entry)) return;
   for (let node = streams.firstNode(head); node !== 0; node = streams.firstNode(head)) streams.removeNode(head, node);
   reader.isMended = true;
   reader.seek(start);
@@ -123,7 +126,9 @@ function readNodes(reader: RdbReader, streams: Streams, head: number): void {
 }
 
 /** Takes the nodes as they are. Returns false at the first that contradicts itself or those before. */
-function linkNodes(reader: RdbReader, streams: Streams, head: number): boolean {
+function linkNodes(reader: RdbReader, keyspace: Keyspace, entry: number): boolean {
+  const { streams } = keyspace;
+  const head = streams.headOf(entry);
   lastId.setZero();
   let length = 0;
   let isFirst = true;
@@ -139,6 +144,7 @@ function linkNodes(reader: RdbReader, streams: Streams, head: number): boolean {
     lastId.copy(nodeCheck.lastId);
     length += nodeCheck.liveCount;
     linkNode(streams, head, bytes);
+    compressWhileLoading(keyspace, entry);
   }
   streams.arena.i32[head * 2 + HeadWord.length] = length;
   return true;

@@ -236,6 +236,8 @@ export interface RestoreTarget {
   readonly isStored?: boolean;
   /** Called if the value contradicted itself and was put right, so that it is no longer what the payload says. */
   readonly onMended?: () => void;
+  /** Called while a value is read from a file, with the bytes that it is about to take. It may move other keys. */
+  readonly makeRoom?: ((bytes: number) => void) | undefined;
 }
 
 /**

@@ -31,12 +31,18 @@ export interface SettingsHost {
 }
 
 const stampDigits = 16;
-const defaultsVersion = 1;
-/** Those that have changed since rc.4. Stored settings have a value for each directive, also if nobody has set it. */
-const formerDefaults: Settings['directives'] = {
-  'value-compression': 'no', 'value-compression-idle': '300',
-  'search-on-timeout': 'return', 'search-max-prefix-expansions': '200', 'search-min-prefix': '2',
-};
+/**
+ * The defaults that rc.5 and the release after it have changed, by the `defaultsVersion` that had them. Stored settings
+ * have a value for each directive, also if nobody has set it.
+ */
+const formerDefaults: readonly Settings['directives'][] = [
+  {
+    'value-compression': 'no',
+    'search-on-timeout': 'return', 'search-max-prefix-expansions': '200', 'search-min-prefix': '2',
+  },
+  { 'value-compression-idle': '5' },
+];
+const defaultsVersion = formerDefaults.length;
 
 export class GroupSettings {
   /** The stamp of the settings that are in force here; '' while each member has its own. */
@@ -192,13 +198,13 @@ export function withNextKey({ nextKey, formerKey, ...rest }: Settings): Settings
 
 /** Without `declared` it cannot be told yet which values are those of files. */
 export function hasFormerDefaults(settings: Settings): boolean {
-  return settings.defaultsVersion === undefined && settings.declared !== undefined;
+  return (settings.defaultsVersion ?? 0) < defaultsVersion && settings.declared !== undefined;
 }
 
 /** Replaces the former defaults that no file has named. */
 export function withPresentDefaults(settings: Settings): Settings {
   const directives = { ...settings.directives };
-  for (const [name, former] of Object.entries(formerDefaults)) {
+  for (const [name, former] of Object.entries(formerDefaults[settings.defaultsVersion ?? 0] ?? {})) {
     if (directives[name] === former && !(name in settings.declared!)) directives[name] = defaultOf(name, new Map())!;
   }
   return { ...settings, stamp: newStamp(), directives, defaultsVersion };

@@ -13,7 +13,8 @@ import { EffectLog } from '../../effects/effect-log.ts';
 import { writeOut } from '../../effects/file-output.ts';
 import { type SnapshotHandle, SnapshotReader } from '../../effects/snapshot-logs.ts';
 import { doorAsStreamReader, StreamLog } from '../../effects/stream-log.ts';
-import { IdleCompression } from '../../eviction/idle-compression.ts';
+import { compressionModeOf } from '../../eviction/compression-mode.ts';
+import { sweepAll } from '../../eviction/key-sweep.ts';
 import { applyLimits } from '../../eviction/limits.ts';
 import { cachedKeys } from '../../keyspace/keys-ahead.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
@@ -220,12 +221,8 @@ export class Compressed implements Mode {
 
   begin(): void {
     const { pool } = this.#node;
-    const { settings } = pool.control;
-    const idleSeconds = settings[Setting.compressionIdleSeconds]!;
-    settings[Setting.valueCompression] = 1;
-    settings[Setting.compressionIdleSeconds] = 0;
+    pool.control.settings[Setting.valueCompression] = 1;
     for (const keyspace of pool.keyspaces) this.#compress(keyspace);
-    settings[Setting.compressionIdleSeconds] = idleSeconds;
   }
 
   tend(): void {}
@@ -236,11 +233,10 @@ export class Compressed implements Mode {
   }
 
   #compress(keyspace: Keyspace): void {
-    const { pool, clock } = this.#node;
-    const { control } = pool;
+    const { control } = this.#node.pool;
     if (!control.locks.tryLock(keyspace.shard)) return;
     keyspace.arena.refresh();
-    new IdleCompression(keyspace, control, clock).walkAll();
+    sweepAll(keyspace, compressionModeOf(control, false));
     control.locks.unlock(keyspace.shard);
   }
 }

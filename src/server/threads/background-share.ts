@@ -14,6 +14,8 @@ import type { Host } from '../host.ts';
 const floorShare = 1 / 8;
 /** It gives up so many times what serving takes. The snapshot's thread and the compiler take some of that. */
 const yieldFactor = 4;
+/** A node that serves with this share of its cores has no spare CPU time. */
+const busyShare = 1 / 2;
 /** A door that is held up reports its time late, so a low sample counts only by and by. */
 const fading = 0.6;
 /** A tick corrects the least rate by this share of its error, so that no burst follows a pause. */
@@ -76,6 +78,7 @@ export class BackgroundShare {
       this.#serving = Math.max(sample, this.#serving * fading);
       const allowed = Math.min(config.values.cores, hostLimits().coreQuota);
       this.#least ??= new LeastShare(budget);
+      budget.isBusy = this.#serving > allowed * busyShare;
       budget.cores = Math.max(backgroundCores(allowed, this.#serving), this.#least.next(allowed, passedMs));
     }
     this.#atMs = atMs;

@@ -27,7 +27,7 @@ let client: RespClient;
 
 beforeAll(async () => {
   server = await startTessera({
-    hasManyCores: true, config: { appendonly: 'no', save: '', 'value-compression-idle': '300' },
+    hasManyCores: true, config: { appendonly: 'no', save: '' },
   });
   client = await connect(server);
 }, testMs);

@@ -87,8 +87,10 @@ test('COPY, MOVE, transactions and scripts are judged by the database that they 
   await run(0, [['SET', 'a', 'v']]);
   expect([await said('COPY', 'a', 'b', 'DB', '2'), await said('MOVE', 'a', '2')]).toEqual([oom, oom]);
   expect(await run(0, [['MULTI'], ['SET', 'b', 'v'], ['SELECT', '2'], ['SET', 'b', 'v'], ['EXEC']])).toEqual([expect.stringMatching(/^EXECABORT.*OOM/)]);
-  expect(await run(0, [['EVAL', 'redis.call("SET", "c", "v") redis.call("SELECT", 2) redis.call("SET", "c", "v")', 0]])).toEqual([expect.stringMatching(/^OOM/)]);
-  expect([await keyCount(0), await keyCount(2)]).toEqual([2, 20]);
+  const intoFull = 'redis.call("SELECT", 2) redis.call("SET", "c", "v")';
+  expect(await run(0, [['EVAL', intoFull, 0]])).toEqual([expect.stringMatching(/^OOM/)]);
+  expect(await run(0, [['EVAL', `redis.call("SET", "c", "v") ${intoFull}`, 0]])).toEqual([]);
+  expect([await keyCount(0), await keyCount(2)]).toEqual([2, 21]);
   expect(await run(2, [['COPY', 'key:0', 'copy', 'DB', '0'], ['MOVE', 'key:1', '0'], ['EVAL', 'redis.call("SELECT", 0) return redis.call("SET", "d", "v")', 0]])).toEqual([]);
 });
 

@@ -13,8 +13,6 @@ export const reserves = {
   arenaBytesMax: 512 * mb,
   arenaGrowthPages: 16,
   threadReservedBytes: 0,
-  plainMarginBytes: 0,
-  burstMarginBytes: 64 * kb,
   clientCountMax: 1024,
   allowanceBytes: 4 * kb,
   userLinesBytes: 64 * kb,
@@ -65,6 +63,7 @@ const small: Record<Exclude<keyof Capacities, keyof typeof reserves>, readonly n
   quickPartsMax: [1, 4],
   shortElements: [128, 2048],
   unseenArgumentsMax: [0, 8],
+  lentBytesMax: [0, 4 * kb],
   unseenBytesMax: [0, 16 * kb],
   effectBytesMin: [2 * kb, 32 * kb],
 

@@ -10,8 +10,11 @@ import { PartEmitter } from '../../../src/commands/part-emitter.ts';
 import { EffectLog } from '../../../src/effects/effect-log.ts';
 import { LogControl } from '../../../src/effects/log-control.ts';
 import { IdleCompression } from '../../../src/eviction/idle-compression.ts';
+import { sweepAll } from '../../../src/eviction/key-sweep.ts';
+import { valueAddress } from '../../../src/keyspace/entry.ts';
 import { PayloadScale } from '../../../src/persistence/rdb/payload-facts.ts';
 import { KeyWalk } from '../../../src/shard/key-walk.ts';
+import { isCompressed } from '../../../src/structures/list-chunk.ts';
 import { jsonValue, randomValue, webValue } from '../../support/web-values.ts';
 import { CommandBench, type CommandLine } from '../commands/command-bench.ts';
 import { effectText, RecordedEffects } from '../commands/recorded-effects.ts';
@@ -51,13 +54,12 @@ describe('compression', () => {
       'XRANGE k - +',
       ['XDEL k 900-0 901-0 2000-0', 'XADD k 3000-0 a b', 'XTRIM k MAXLEN 1495', 'XDELEX k ACKED IDS 1 1200-0'],
     ],
-  ])('takes the nodes of a %s far from its ends at once, and all when it is idle', (_, adding, reading, changes) => {
+  ])('takes the nodes of a %s once it is idle', (_, adding, reading, changes) => {
     const [{ bench, keyspace, compressed, idle, random }, plain] = [setUp(), new CommandBench()];
     Object.assign(keyspace.limits, { valueCompression: 1 });
     const agree = (line: CommandLine) => expect(bench.run(line)).toBe(plain.run(line));
     for (let i = 0; i < 2000; i++) agree(adding(i, webValue(random, 200)));
-    const savedWhileInUse = compressed.figure('savedBytes');
-    expect(savedWhileInUse).toBeGreaterThan(40_000);
+    expect(compressed.figure('savedBytes')).toBe(0);
     for (const change of changes) {
       idle(60);
       for (const line of [
@@ -72,9 +74,53 @@ describe('compression', () => {
         agree(line);
       bench.check();
     }
-    expect(compressed.figure('savedBytes')).toBeGreaterThan(2 * savedWhileInUse);
+    expect(compressed.figure('savedBytes')).toBeGreaterThan(80_000);
     bench.checkAndFlush();
     expect([compressed.figure('savedBytes'), compressed.figure('bytes')]).toEqual([0, 0]);
+  });
+
+  it.each([true, false])('finds every node that random changes have left plain (memory is short: %s)', (isShort) => {
+    const [{ bench, keyspace, random }, plain] = [setUp(), new CommandBench()];
+    Object.assign(keyspace.limits, { valueCompression: 1, listMaxListpackSize: 4, streamNodeMaxEntries: 4 });
+    keyspace.compressed.isMemoryShort = () => isShort;
+    const text = () => `${random.below(20)}`.repeat(100);
+    const changes = [
+      () => `${['L', 'R'][random.below(2)]}PUSH l ${Array.from({ length: 1 + random.below(9) }, text).join(' ')}`,
+      () => `${['L', 'R'][random.below(2)]}POP l ${random.below(6)}`,
+      () => `LINSERT l ${['BEFORE', 'AFTER'][random.below(2)]} ${text()} ${text()}`,
+      () => `LSET l ${random.below(60)} ${text()}`,
+      () => `LREM l ${random.below(5) - 2 || 1} ${text()}`,
+      (i: number) => `XADD s ${i + 1} f ${text()}`,
+      (i: number) => `XDEL s ${random.below(i + 1)} ${random.below(i + 1)} ${random.below(i + 1)}`,
+      () => `XTRIM s MAXLEN ${60 + random.below(60)}`,
+    ];
+    const find = (key: string) => keyspace.find(0, slotOfKey(key), Buffer.from(key), 0, 1);
+    for (let i = 0; i < 1500; i++) {
+      const line = changes[random.below(changes.length)]!(i);
+      expect(bench.run(line)).toBe(plain.run(line));
+      if (i % 20 !== 19) continue;
+      sweepAll(keyspace, { usesDictionary: false });
+      const [list, stream, { arena, lists, streams }] = [find('l'), find('s'), keyspace];
+      let plainCount = 0;
+      if (list !== 0 && lists.encodingName(list) === 'quicklist')
+        lists.quicklists.each(valueAddress(arena, list), (chunk) => (plainCount += +!isCompressed(arena.i32, chunk)));
+      if (stream !== 0)
+        streams.forEachNode(streams.headOf(stream), (node) => (plainCount += +!streams.nodes.isPacked(node)));
+      expect(plainCount).toBe(0);
+    }
+    for (const line of ['LRANGE l 0 -1', 'XRANGE s - +']) expect(bench.run(line)).toBe(plain.run(line));
+    bench.checkAndFlush();
+  });
+
+  it('waits longer while many values come back', () => {
+    const { bench, compressed, idle, random } = setUp();
+    const writeAll = () => {
+      for (let i = 0; i < 400; i++) bench.run(['APPEND', `k${i}`, webValue(random, 400)]);
+    };
+    writeAll();
+    idle(60);
+    writeAll();
+    expect([60, 60].map((seconds) => (idle(seconds), compressed.count))).toEqual([0, 400]);
   });
 
   it('takes what idle keys begin with only once, and commands cannot tell', () => {

@@ -2,8 +2,7 @@
 import { expect, it } from 'vitest';
 import type { User } from '../../../src/acl/user.ts';
 import { slotOfKey } from '../../../src/base/slot-of-key.ts';
-import { Setting } from '../../../src/channel/control.ts';
-import { IdleCompression } from '../../../src/eviction/idle-compression.ts';
+import { sweepAll } from '../../../src/eviction/key-sweep.ts';
 import { visibleLargest } from '../../../src/http/live/visible-keys.ts';
 import type { Keyspace } from '../../../src/keyspace/keyspace.ts';
 import { scanKeySizes } from '../../../src/shard/key-sizes.ts';
@@ -29,8 +28,7 @@ it.each([
   const keyspace = bench.keyspaces[0]!;
   bench.run(['SET', 'k', 'ab'.repeat(500)]);
   const plainBytes = sizeOf(keyspace, false);
-  bench.control.settings[Setting.compressionIdleSeconds] = 0;
-  new IdleCompression(keyspace, bench.control, { now: () => bench.nowMs }).walkAll();
+  sweepAll(keyspace, { usesDictionary: false });
   expect(sizeOf(keyspace, false)).toBeLessThan(plainBytes - 900);
   expect(sizeOf(keyspace, true)).toBe(plainBytes);
 });
@@ -40,8 +38,7 @@ it('MEMORY USAGE tells everybody the plain size on request', () => {
   const usage = (...options: string[]): unknown => bench.run(['MEMORY', 'USAGE', 'k', ...options]);
   bench.run(['RPUSH', 'k', 'ab'.repeat(500)]);
   const plain = usage();
-  bench.control.settings[Setting.compressionIdleSeconds] = 0;
-  new IdleCompression(bench.keyspaces[0]!, bench.control, { now: () => bench.nowMs }).walkAll();
+  sweepAll(bench.keyspaces[0]!, { usesDictionary: false });
   expect(usage()).not.toEqual(plain);
   expect(usage('UNCOMPRESSED')).toEqual(plain);
 });

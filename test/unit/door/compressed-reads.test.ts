@@ -1,7 +1,5 @@
 /** What reads and writes do to compressed values. No background work is done in these tests. */
 import { expect, it, vi } from 'vitest';
-import { burstMarginBytes, plainMarginBytes } from '../../../src/base/capacities.ts';
-import { Random } from '../../../src/base/random.ts';
 import { Setting } from '../../../src/channel/control.ts';
 import { Reason } from '../../../src/channel/reasons.ts';
 import { queuedCounterOf } from '../../../src/channel/shard-stats.ts';
@@ -12,7 +10,6 @@ import { applyLimits } from '../../../src/eviction/limits.ts';
 import { defaultLimits } from '../../../src/keyspace/value-limits.ts';
 import { endlessStep } from '../../../src/base/step.ts';
 import { commandsOf, ofAnyType, values } from '../commands/shared-examples.ts';
-import { webValue } from '../../support/web-values.ts';
 import { DoorRig } from './door-rig.ts';
 
 function open(shardCount = 2) {
@@ -23,7 +20,7 @@ function open(shardCount = 2) {
   } = rig;
   const { settings } = control;
   settings[Setting.valueCompression] = settings[Setting.mayHaveCold] = 1;
-  settings[Setting.compressionIdleSeconds] = 5;
+  settings[Setting.compressionIdleSeconds] = 60;
   const sum = (each: (keyspace: (typeof keyspaces)[number]) => number) =>
     keyspaces.reduce((all, one) => all + each(one), 0);
   const client = rig.connect();
@@ -45,7 +42,7 @@ function open(shardCount = 2) {
     },
     pass: (seconds: number) => (rig.nowMs += seconds * 1000),
     turn,
-    settle: () => turn(10),
+    settle: () => turn(60),
     count: () => sum(({ compressed }) => compressed.count),
     compressions: () => sum(({ compressed }) => compressed.figure('compressions')),
     savedBytes: () => sum(({ compressed }) => compressed.figure('savedBytes')),
@@ -88,7 +85,7 @@ it('answers an MGET of compressed, plain, missing and expired keys', async () =>
     `SET b ${text}2`,
     'SET c 3',
     `SADD d ${text.slice(0, 60)} ${text.slice(1, 61)}`,
-    `SET e ${text} EX 65`,
+    `SET e ${text} EX 115`,
   );
   const wanted = await ask('MGET a b c d missing a');
   settle();
@@ -98,8 +95,8 @@ it('answers an MGET of compressed, plain, missing and expired keys', async () =>
 });
 
 it.each([
-  ['a shared lock', ['STRLEN k']],
-  ['an exclusive lock', ['MULTI', 'STRLEN k', 'EXEC']],
+  ['a shared lock', ['GET k']],
+  ['an exclusive lock', ['MULTI', 'GET k', 'EXEC']],
 ])('makes a value plain only by the third read in quick succession, under %s', async (_, read) => {
   const { ask, settle, pass, count } = open();
   await ask(`SET k ${text}`);
@@ -107,7 +104,7 @@ it.each([
   const counts: number[] = [];
   for (const seconds of [0, 60, 60, 1, 61, 1, 59]) {
     pass(seconds);
-    expect(await ask(...read)).toContain(':320');
+    expect(await ask(...read)).toContain(text);
     counts.push(count());
   }
   expect(counts).toEqual([1, 1, 1, 1, 1, 1, 0]);
@@ -137,128 +134,50 @@ it('lets a consumer drain a compressed queue beyond the limit', async () => {
 });
 
 it.each([
-  ['read', 'STRLEN k', 0],
-  ['written', `SET k ${text}`, 0],
-  ['read while writers add data', 'STRLEN k', 4000],
-])('leaves a value plain for a minute once it has been %s again', async (_, use, addedKeys) => {
-  const { ask, turn, pass, count } = open(1);
-  await ask('SET first 1');
-  for (let i = 0; i < 16; i++) turn(10);
-  await ask(`SET k ${text}`, `SET idle ${text}`, ...numbers(addedKeys));
-  pass(2);
-  await ask(use);
-  expect([10, 46, 5].map((seconds) => (turn(seconds), count()))).toEqual([1, 1, 2]);
+  ['a shared lock', ['STRLEN k', 'LLEN l']],
+  ['an exclusive lock', ['MULTI', 'STRLEN k', 'LLEN l', 'EXEC']],
+])('leaves a value compressed for those who ask its length, under %s', async (_, reads) => {
+  const { ask, settle, count } = open();
+  await ask(`SET k ${text}`, `RPUSH l ${text}`);
+  settle();
+  for (let i = 0; i < 5; i++) await ask(...reads);
+  expect(count()).toBe(2);
 });
 
-it('does not take the writes that build a value in a load for its use', async () => {
-  const { ask, turn, pass, count } = open(1);
-  await ask('SET first 1');
-  for (let i = 0; i < 16; i++) turn(10);
-  await ask(`SADD k ${text.slice(0, 60)}`, ...numbers(4000));
-  pass(2);
-  await ask(`SADD k ${text.slice(1, 61)}`);
-  turn(6);
-  expect(count()).toBe(1);
-});
-
-it('compresses a value only once that is written every twenty seconds', async () => {
-  const { ask, turn, count, compressions } = open(1);
-  for (let i = 0; i < 5; i++) {
-    await ask(`SET k ${text}`);
-    turn(20);
+it('makes a value plain only for reads within seconds while memory is short', async () => {
+  const { ask, settle, pass, count, settings, applySettings, usedBytes } = open();
+  await ask(`SET k ${text}`, 'SETRANGE large 5000000 x');
+  settle();
+  settings[Setting.maxmemory] = usedBytes() + 100_000;
+  applySettings();
+  const counts: number[] = [];
+  for (const seconds of [5, 5, 5, 5, 1, 1]) {
+    pass(seconds);
+    await ask('GET k');
+    counts.push(count());
   }
-  expect([count(), compressions()]).toEqual([0, 1]);
+  expect(counts).toEqual([1, 1, 1, 1, 1, 0]);
 });
 
-it.each([
-  ['list', `RPUSH k ${text}`],
-  ['stream', `XADD k * field ${text}`],
-])('leaves the nodes plain that a burst adds to a %s, but not those of steady growth', async (_, push) => {
-  const { ask, turn, savedBytes } = open(1);
-  const pushes = (count: number) => ask(...Array.from({ length: count }, () => push));
-  await pushes(4000);
-  expect(savedBytes()).toBe(0);
-  for (let i = 0; i < 16; i++) {
-    await pushes(1);
-    turn(3);
+it('compresses no value and no node that is in use while there is room', async () => {
+  const { ask, turn, compressions, savedBytes, settings, applySettings } = open(1);
+  settings[Setting.maxmemory] = 2 ** 24;
+  applySettings();
+  for (let i = 0; i < 4; i++) {
+    const pushes = Array.from({ length: 1000 }, () => [`RPUSH l ${text}`, `XADD s * field ${text}`]);
+    await ask(`SET k ${text}`, ...pushes.flat());
+    turn(50);
   }
-  await pushes(50);
-  expect(savedBytes()).toBeGreaterThan(0);
-  expect(savedBytes()).toBeLessThan(100 * text.length);
+  expect([compressions(), savedBytes()]).toEqual([0, 0]);
 });
 
 it('has the pages returned at once when a turn has freed much of a shard', async () => {
   const { ask, turn, count } = open(1);
   const onShrunk = vi.fn<() => void>();
   await ask(`SET k ${text}`, ...numbers(4000));
-  turn(10, onShrunk);
+  turn(60, onShrunk);
   expect([count(), onShrunk.mock.calls.length]).toEqual([1, 0]);
   await ask(...Array.from({ length: 1000 }, (_, i) => `SET k${i} ${text}`));
-  turn(10, onShrunk);
+  turn(60, onShrunk);
   expect([count(), onShrunk.mock.calls.length]).toEqual([1001, 1]);
-});
-
-/** Only one of the shards has these keys. */
-const shardCount = 64;
-const marginBytes = plainMarginBytes / shardCount;
-const random = new Random(1);
-const texts = Array.from({ length: 50 }, () => Buffer.from(webValue(random, 250).repeat(8)).toString('base64'));
-const set = (key: string, value: string): string[] => [`SET ${key} ${value}`];
-
-function openLarge() {
-  const rig = open(shardCount);
-  const emptyBytes = rig.usedBytes();
-  const dataBytes = (): number => rig.usedBytes() - emptyBytes;
-  async function peakOf(linesOf: (key: string, value: string) => string[]): Promise<number> {
-    let peakBytes = 0;
-    for (let round = 0; round < 120; round++) {
-      const lines = texts.flatMap((value, i) => linesOf(`{t}${round}:${i}`, value));
-      await rig.ask(`SETBIT {t}hot ${8000 + round} 1`, ...lines);
-      peakBytes = Math.max(peakBytes, dataBytes());
-    }
-    return peakBytes;
-  }
-  function settledBytes(): number {
-    for (let i = 0; i < 12; i++) rig.settle();
-    return dataBytes();
-  }
-  return { ...rig, peakOf, settledBytes };
-}
-
-it('has no writer compress within the margin for new data, and whoever goes beyond it', async () => {
-  const { peakOf, compressions } = openLarge();
-  const burstBytes = burstMarginBytes / shardCount;
-  await peakOf((key, value) => set(key, value.slice(0, 2000)));
-  expect(compressions()).toBe(0);
-  expect(await peakOf((key, value) => set(`${key}:more`, value.slice(0, 2000)))).toBeLessThan(burstBytes + 2 ** 18);
-});
-
-it('has a smaller margin under a memory limit', async () => {
-  const { peakOf, settledBytes, settings, applySettings } = openLarge();
-  settings[Setting.maxmemory] = 2 ** 30;
-  applySettings();
-  expect(await peakOf(set)).toBeLessThan(settledBytes() * 1.2 + marginBytes);
-});
-
-it.each([
-  ['SET', set],
-  ['a read and SET', (key: string, value: string) => [`STRLEN ${key}`, ...set(key, value)]],
-  ['a transaction', (key: string) => ['MULTI', `STRLEN ${key}`, `APPEND ${key} x`, 'EXEC']],
-])('has whoever rewrites all keys with %s compress others', async (_, rewrite) => {
-  const { peakOf, settledBytes, settle } = openLarge();
-  await peakOf(set);
-  const bytes = settledBytes();
-  expect(bytes).toBeLessThan(120 * 50 * 1400);
-  // A use within a minute would mark a key, but for the margin.
-  await peakOf((key) => [`STRLEN ${key}`]);
-  settle();
-  expect(await peakOf(rewrite)).toBeLessThan(bytes * 1.2 + 2 * marginBytes);
-});
-
-it('has writers pass by a value in use', async () => {
-  const { peakOf, expansions, settings, applySettings } = openLarge();
-  settings[Setting.maxmemory] = 2 ** 30;
-  applySettings();
-  await peakOf(set);
-  expect(expansions()).toBeLessThanOrEqual(1);
 });

@@ -1,6 +1,6 @@
 /** Reads the value of one key at a time, a hash or a JSON document, by the fields and paths that indexes and queries name. */
 import {
-  expiryFlag, expiryMs, fieldExpiryFlag, inUseFlag, isCompressed, typeOfKey, ValueType,
+  expiryFlag, expiryMs, fieldExpiryFlag, wasReadFlag, isCompressed, typeOfKey, ValueType,
 } from '../../../keyspace/entry.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import { comeBack } from '../../../persistence/cold-values.ts';
@@ -64,13 +64,13 @@ export class Source {
 
   /**
    * Does the same for a query, whose reads keep a value plain or make it so. They leave the key's access clock alone,
-   * and only a count or a mark, which the hand takes away (eviction/idle-compression.ts).
+   * and only a count or a mark, which idle compression takes away (eviction/idle-compression.ts).
    */
   use(keyType: IndexDefinition['keyType'], slot: number, entry: number, nowMs: number): boolean {
     const { arena, compressed } = this.#keyspace;
     if (entry === 0) return false;
     if (isCompressed(arena, entry)) compressed.noteRead(entry, true);
-    else arena.i32[entry * 2 + 2]! |= inUseFlag;
+    else arena.i32[entry * 2 + 2]! |= wasReadFlag;
     return this.open(keyType, slot, entry, nowMs);
   }
 

@@ -2,6 +2,7 @@
 import { empty } from '../../../base/empty.ts';
 import type { Call } from '../../../commands/call/call.ts';
 import { changeMark } from '../../../keyspace/change-mark.ts';
+import { holdAllValues } from '../../../keyspace/lending.ts';
 import { wordBytes } from '../../../protocol/ascii.ts';
 import type { Handler } from '../../family-code.ts';
 import { doubleAt, failArity, indexOfWord, itemBytes, logArguments, logValue, replyInfo, replyItemError } from '../calls.ts';
@@ -85,6 +86,7 @@ function query(call: Call): void {
 
 /** The sources may be on other shards, so the effect is the whole result. */
 function merge(call: Call): void {
+  holdAllValues();
   const entry = keys.write(call);
   if (entry === 0) return;
   const error = checkKeyCount(call);

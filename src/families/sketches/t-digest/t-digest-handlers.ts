@@ -2,6 +2,7 @@
 import type { Call } from '../../../commands/call/call.ts';
 import { wrongTypeEntry } from '../../../commands/call/collection.ts';
 import { changeMark } from '../../../keyspace/change-mark.ts';
+import { holdAllValues } from '../../../keyspace/lending.ts';
 import { wordBytes } from '../../../protocol/ascii.ts';
 import type { Handler } from '../../family-code.ts';
 import { doubleAt, failArity, indexOfWord, logArguments, logValue, replyInfo } from '../calls.ts';
@@ -93,6 +94,7 @@ function add(call: Call): void {
 
 /** The sources may be on other shards, so the effect is the whole result. As in Redis, that is a new value without an expiry. */
 function merge(call: Call): void {
+  holdAllValues();
   const old = keys.findForWrite(call);
   const count = old === wrongTypeEntry ? 0 : readPositive(call, 2, 'numkeys');
   if (call.failed) return;

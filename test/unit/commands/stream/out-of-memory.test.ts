@@ -103,7 +103,7 @@ test.each(['XDEL s 5', 'XDELEX s IDS 1 5', 'XTRIM s MAXLEN 100 ACKED'])(
   (command) => {
     const bench = prepared();
     const keyspace = bench.keyspaces.find((each) => each.keyCount(0) > 0)!;
-    keyspace.streams.compressSome(keyspace.random(0, new Random(1)), 0);
+    while (keyspace.streams.compressSome(keyspace.random(0, new Random(1))));
     fillUp(bench, 3);
     expect(bench.run(command)).toBe(oom);
     keyspace.isReplaying = true;

@@ -1,0 +1,115 @@
+/**
+ * Goes round the keys of a shard, and compresses them (docs/internals/compression.md). Its position is in the arena, so
+ * any holder of the lock can go on. The keys at that position have had the longest time to pile up. They come in the
+ * order of their hashes, so what a few hundred gain tells what the next would.
+ *
+ *   root words 192 to 197, as float64    Position
+ */
+import type { Step } from '../base/step.ts';
+import { List } from '../keyspace/candidates.ts';
+import { listedShift } from '../keyspace/entry.ts';
+import type { Keyspace } from '../keyspace/keyspace.ts';
+import { type CompressionMode, shrinkKey } from '../persistence/compress-value.ts';
+import { AddressList } from '../structures/address-list.ts';
+import { scanEnd } from '../structures/scan-end.ts';
+import { touchRecords } from '../structures/touch-records.ts';
+
+const positionWord = 192;
+const Position = { db: 0, slot: 1, hash: 2, end: 3 } as const;
+
+/** A step for a memory limit looks at so many keys. The next is due at once if it has saved this share of them. */
+const [sampledKeys, savedShareMin] = [256, 1 / 64];
+/** No key counts as larger there, so that one large value does not hide the small ones around it. */
+const sampledKeyBytesMax = 256;
+/** Otherwise it is due when this share of the keys has changed, within these bounds. */
+const [changedShare, changesMin, changesMax] = [1 / 32, 8, 2048];
+
+const found = new AddressList();
+
+/** Says which keys are compressed, and until when. */
+export interface SweepGoal extends Step {
+  readonly mode: CompressionMode;
+  /** Is called once for each key that the sweep passes, and again for the keys of a bucket in which it has stopped. */
+  takes(db: number, entry: number): boolean;
+  /** Is called behind each bucket. */
+  passed(keyCount: number): void;
+}
+
+/** Returns the number of keys, with those of a data set that arrives in the hidden databases. */
+export function sweptKeyCount(keyspace: Keyspace): number {
+  let count = 0;
+  for (let db = 0; db < 2 * keyspace.databaseCount; db++) count += keyspace.keyCount(db);
+  return count;
+}
+
+/** Goes on until the goal says so, or it has passed the end of the keys so many times. Returns false in that case. */
+export function sweepKeys(keyspace: Keyspace, goal: SweepGoal, endsMax = 2): boolean {
+  const at = positionOf(keyspace);
+  for (let ends = 0; ends < endsMax;) {
+    if (!findSlot(keyspace, at)) {
+      ends++;
+      continue;
+    }
+    const [db, slot] = [at[Position.db]! | 0, at[Position.slot]! | 0];
+    found.clear();
+    const next = keyspace.scanSlot(db, slot, at[Position.hash]!, found);
+    touchRecords(keyspace.arena.i32, found);
+    for (let i = 0; i < found.length; i++) {
+      if (!goal.takes(db, found.at(i))) continue;
+      while (shrinkKey(keyspace, db, slot, found.at(i), goal.mode)) if (goal.isOver) return true;
+      if (goal.isOver) return true;
+    }
+    goal.passed(found.length);
+    at[Position.hash] = next % scanEnd;
+    if (next === scanEnd) at[Position.slot]!++;
+    if (goal.isOver) return true;
+  }
+  return false;
+}
+
+/** Compresses all keys at once, which is for DEBUG SET-ALL-COLD and the rehearsal. */
+export function sweepAll(keyspace: Keyspace, mode: CompressionMode): void {
+  positionOf(keyspace).fill(0);
+  sweepKeys(keyspace, { mode, isOver: false, takes: () => true, passed: () => undefined }, 1);
+}
+
+/** Does a step for a memory limit, which compresses short values and prefixes. Its list of candidates has the rest. */
+export function sweepSmallKeys(keyspace: Keyspace, mode: CompressionMode): void {
+  const { arena } = keyspace;
+  const keyCount = sweptKeyCount(keyspace);
+  const { usedBytes } = arena;
+  let [leftKeys, seenBytes] = [Math.min(keyCount, sampledKeys), 0];
+  sweepKeys(keyspace, {
+    mode,
+    get isOver() {
+      return leftKeys <= 0;
+    },
+    takes(_, entry) {
+      seenBytes += Math.min(sampledKeyBytesMax, keyspace.entryBytes(entry));
+      return (arena.i32[entry * 2 + 2]! & (1 << (listedShift + List.compress))) === 0;
+    },
+    passed: (count) => void (leftKeys -= count),
+  });
+  if (usedBytes - arena.usedBytes > seenBytes * savedShareMin) return;
+  keyspace.candidates.postponeSweep(Math.min(changesMax, Math.max(changesMin, Math.floor(keyCount * changedShare))));
+}
+
+function positionOf({ arena }: Keyspace): Float64Array {
+  const first = (arena.rootIndex + positionWord) / 2;
+  return arena.f64.subarray(first, first + Position.end);
+}
+
+/** Goes on to the next slot that has keys, unless the sweep is in one. Returns false at the end, and begins anew. */
+function findSlot(keyspace: Keyspace, at: Float64Array): boolean {
+  for (let db = at[Position.db]! | 0; db < 2 * keyspace.databaseCount; db++) {
+    const isSameDb = db === at[Position.db];
+    const slot = keyspace.nextUsedSlot(db, isSameDb ? at[Position.slot]! | 0 : 0);
+    if (slot < 0) continue;
+    if (!isSameDb || slot !== at[Position.slot]) at[Position.hash] = 0;
+    at[Position.db] = db;
+    at[Position.slot] = slot;
+    return true;
+  }
+  at.fill(0);
+  return false;
+}
