@@ -124,6 +124,33 @@ describe('changes', () => {
     expect(bench.effects().join('; ')).toBe('JSON.NUMINCRBY k $[9000].i 1; MULTI; JSON.MSET k $[0].i 5; JSON.MSET other $ 1; EXEC');
   });
 
+  test.each([
+    ['JSON.SET', '$.größe', '2'], ['JSON.MSET', '$.größe', '2'], ['JSON.MERGE', '$.list[?!@.sold]', '{"b":1}'],
+    ['JSON.DEL', '$.list[::-1]'], ['JSON.CLEAR', '$.list[::-1]'], ['JSON.NUMINCRBY', '$.größe', '1'],
+    ['JSON.ARRPOP', '$["\\u0020a", 0]'], ['JSON.ARRAPPEND', '$["ids", 0]', '4'], ['JSON.MERGE', '$.ids[0]', '5'],
+    ['JSON.CLEAR', '$.ids[1]'], ['JSON.CLEAR', '$..*'],
+  ])('the effect of %s at %s, which Redis refuses, is the document', (name, ...words) => {
+    set('{"größe":1,"list":[{"a":1}],"ids":[1,2,3]," a":[1]}');
+    run('PEXPIREAT', 'k', '4000000000000');
+    const replica = new CommandBench();
+    replica.replay(bench.takeEffects());
+    const before = get();
+    run(name, 'k', ...words);
+    const effects = bench.takeEffects();
+    const names = effects.map((effect) => String(effect.words[0])).filter((each) => !/^(MULTI|EXEC)$/.test(each));
+    expect([get() === before, names]).toEqual([false, ['RESTORE']]);
+    replica.replay(effects);
+    for (const line of ['JSON.GET k', 'PEXPIRETIME k']) expect(replica.read(line)).toEqual(bench.read(line));
+    replica.checkAndFlush();
+  });
+
+  test('a key that such a path has emptied is deleted by DEL', () => {
+    set('{"größe":1}');
+    bench.takeEffects();
+    run('JSON.DEL', 'k', '$.größe');
+    expect(bench.effects()).toEqual(['DEL k']);
+  });
+
   test('names longer than 64 KB are found, replaced and deleted', () => {
     const name = 'n'.repeat(70_000);
     set(`{"${name}":1,"${name}x":2,"${name}":3}`);

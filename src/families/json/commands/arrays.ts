@@ -42,7 +42,7 @@ export function arrpop(call: Call): void {
     },
   });
   if (path.isLegacy && hasArray && popped.length === 0) {
-    log(call, popCommand);
+    log(call, popCommand, path, popCommand.name);
     call.reply.nil();
   } else {
     replyResults(call, popCommand, path, results, ({ at, length }) => call.reply.bulk(popped.bytes, at, length));

@@ -1,17 +1,20 @@
 /**
  * How commands change the values at a path, all or none: every match is checked, and room is made sure of, before the first is changed.
- * The effect is the command itself, which has the same result wherever the document is the same.
+ * The effect is the command itself, which has the same result wherever the document is the same. Where a Redis replica
+ * would refuse the command, it is the whole document.
  */
 import type { Call } from '../../../commands/call/call.ts';
-import { logVerbatim } from '../../../commands/log-change.ts';
+import { emitValueAtomically } from '../../../commands/emit-entry.ts';
+import { logDelete, logVerbatim, noteChange } from '../../../commands/log-change.ts';
 import type { KeyEvent } from '../../../effects/key-events.ts';
 import { eventNamed } from '../../family-code.ts';
 import type { Editor } from '../document/editor.ts';
-import { depthMax, type JsonType, textBytesMax } from '../document/text.ts';
+import { depthMax, JsonType, textBytesMax } from '../document/text.ts';
 import type { Ref, Values } from '../document/values.ts';
+import { isNumeric } from '../document/writer.ts';
 import type { Documents } from '../documents.ts';
 import { JsonError, noKey, tooDeep } from '../errors.ts';
-import type { Matches } from '../path/matches.ts';
+import { type Matches, rootPlace } from '../path/matches.ts';
 import { isSingular, type Path } from '../path/query.ts';
 import { documentsOf, draft, findForWrite, select } from './target.ts';
 
@@ -46,8 +49,29 @@ export function logged(name: string): Logged {
   return { name: name.toUpperCase(), event: eventNamed(name) };
 }
 
-export function log(call: Call, { name, event }: Logged, path?: Path): void {
-  logVerbatim(call, path === undefined ? name : effectName(name, path), event);
+export function log(call: Call, command: Logged, path: Path, name = effectName(command.name, path)): void {
+  if (path.isStandard) logDocument(call, command);
+  else logVerbatim(call, name, command.event);
+}
+
+/** Leaves the document of key argument `i` as the effect of a change. */
+export function logDocument(call: Call, { event }: Logged, i = 1): void {
+  if (!call.effects.enabled) return;
+  const keyspace = call.keyspaceOf(i);
+  const entry = call.findStored(keyspace, call.slotOf(i), i);
+  if (entry === 0) return logDelete(call, i, event);
+  noteChange(call, i, event);
+  emitValueAtomically(call.effects, call.db, keyspace, entry);
+}
+
+/** Whether a match is a number in an array. Redis can neither merge into nor clear one in an array of integers. */
+export function hasNumberElement(values: Values, matches: Matches): boolean {
+  for (let match = 0; match < matches.count; match++) {
+    const place = matches.place(match);
+    if (place === rootPlace || !isNumeric(values.type(matches.ref(match)))) continue;
+    if (values.type(matches.refAt(matches.parentOf(place))) === JsonType.array) return true;
+  }
+  return false;
 }
 
 /** Returns the name of a command's effect. Beside several matches of a name, a replay might find paths to create. */

@@ -6,7 +6,8 @@ import type { Ref, Values } from '../document/values.ts';
 import { isNumeric } from '../document/writer.ts';
 import type { Documents } from '../documents.ts';
 import { type Matches, rootPlace } from '../path/matches.ts';
-import { assureRoom, existing, log, logged, outermost, roomFor } from './change.ts';
+import type { Segment } from '../path/query.ts';
+import { assureRoom, existing, hasNumberElement, log, logDocument, logged, outermost, roomFor } from './change.ts';
 import { documentsOf, expectArity, findForWrite, pathAt, select } from './target.ts';
 
 /** The children that go from one container: the indexes of an array's, or the escaped names of an object's. */
@@ -28,7 +29,8 @@ export function del(call: Call): void {
   const entry = findForWrite(call);
   if (entry === 0) return call.reply.integer(0);
   const documents = documentsOf(call);
-  const matches = select(documents, entry, pathAt(call, 2));
+  const path = pathAt(call, 2);
+  const matches = select(documents, entry, path);
   if (matches.count === 0) return call.reply.integer(0);
   const removed = outermost(matches);
   const isRoot = matches.place(0) === rootPlace;
@@ -38,7 +40,7 @@ export function del(call: Call): void {
   }
   // As in Redis, the key goes with the last child of the root.
   if (isRoot || documents.values.next(documents.root(entry), 0, 0) === 0) call.keyspaceOf(1).remove(call.db, call.slotOf(1), entry);
-  log(call, delCommand);
+  log(call, delCommand, path, delCommand.name);
   return call.reply.integer(removed.length);
 }
 
@@ -47,9 +49,11 @@ export function clear(call: Call): void {
   const entry = existing(call);
   const documents = documentsOf(call);
   const { values } = documents;
-  const matches = select(documents, entry, pathAt(call, 2));
+  const path = pathAt(call, 2);
+  const matches = select(documents, entry, path);
   const places = outermost(matches).filter((match) => isClearable(values, matches.ref(match))).map((match) => matches.place(match));
   if (places.length === 0) return call.reply.integer(0);
+  const isRefusedByRedis = hasNumberElement(values, matches) || path.segments.some(isEverythingBelow);
   if (places.length > 1) assureRoom(call, 1, roomFor(documents, entry, 0));
   documents.beginChange(entry);
   try {
@@ -61,8 +65,13 @@ export function clear(call: Call): void {
   } finally {
     documents.endChange();
   }
-  log(call, clearCommand);
+  if (isRefusedByRedis) logDocument(call, clearCommand);
+  else log(call, clearCommand, path, clearCommand.name);
   return call.reply.integer(places.length);
+}
+
+function isEverythingBelow({ isRecursive, selectors }: Segment): boolean {
+  return isRecursive && selectors[0]!.kind === 'all';
 }
 
 function isClearable(values: Values, ref: Ref): boolean {

@@ -8,7 +8,9 @@ import * as errors from '../errors.ts';
 import { JsonError } from '../errors.ts';
 import type { Matches } from '../path/matches.ts';
 import { isSingular, type Path } from '../path/query.ts';
-import { assureRoom, checkDepth, draftBytes, effectName, log, logged, roomFor } from './change.ts';
+import {
+  assureRoom, checkDepth, draftBytes, effectName, hasNumberElement, log, logDocument, logged, roomFor,
+} from './change.ts';
 import { atomically, createPath, createsPaths, creationSteps, lacking, lastNames, logCreated } from './deep-paths.ts';
 import { mergeDraft } from './merge-patch.ts';
 import { documentsOf, draft, expectArity, findForWrite, jsonType, parseArgument, pathAt, renewBudget, select } from './target.ts';
@@ -45,8 +47,9 @@ function setIf(call: Call, condition: number, dropsNx = false): void {
   if (!prepare(call, 1, condition)) return call.reply.nil();
   if (plan.matches !== undefined && plan.matches.count > 1) assureRoom(call, 1, roomOfPlan(call));
   carryOut(call, false);
-  if (dropsNx) logWithoutNx(call);
-  else log(call, setCommand, pathAt(call, 2));
+  const path = pathAt(call, 2);
+  if (dropsNx && !path.isStandard) logWithoutNx(call);
+  else log(call, setCommand, path);
   return call.reply.ok();
 }
 
@@ -73,8 +76,10 @@ export function merge(call: Call): void {
 function mergeValue(call: Call): void {
   if (!prepare(call, 1, Condition.none)) return call.reply.nil();
   if (plan.matches !== undefined) assureRoom(call, 1, roomOfPlan(call));
+  const isRefusedByRedis = plan.matches !== undefined && hasNumberElement(documentsOf(call).values, plan.matches);
   carryOut(call, true);
-  log(call, mergeCommand, pathAt(call, 2));
+  if (isRefusedByRedis) logDocument(call, mergeCommand);
+  else log(call, mergeCommand, pathAt(call, 2));
   return call.reply.ok();
 }
 
@@ -120,8 +125,13 @@ function setOfOneKey(call: Call, keys: readonly number[]): void {
     }
     carryOut(call, false);
     if (!call.effects.enabled) continue;
+    const path = pathAt(call, i + 1);
+    if (path.isStandard) {
+      logDocument(call, msetCommand, i);
+      continue;
+    }
     noteChange(call, i, msetCommand.event);
-    beginEffect(call, i, effectName(msetCommand.name, pathAt(call, i + 1)), 3);
+    beginEffect(call, i, effectName(msetCommand.name, path), 3);
     for (const argument of [i + 1, i + 2]) call.effects.bytes(call.bytes, call.offset(argument), call.length(argument));
   }
 }
