@@ -1,7 +1,8 @@
 /**
  * Queries by label in a cluster. The main thread asks every primary for its part, with `_TS.PEER`, and makes the reply
  * of all parts. Each primary checks, before and after its shards have executed that command, that it has the slots
- * which the asking node expects. So the parts cover every slot once, or the client gets an error.
+ * which the asking node expects, and none that moves key by key. So the parts cover every key once, or the client gets
+ * an error.
  *
  *   _TS.PEER <the query's arguments> <its name> <database> <slots>
  */
@@ -98,7 +99,8 @@ async function ask(server: Server, primary: Primary, query: readonly string[]): 
 }
 
 async function ownPart({ indexes }: Server, words: readonly string[]): Promise<string> {
-  const hasSlots = (): boolean => slotsOf(indexes.peers.primaries.find(({ isSelf }) => isSelf)) === words.at(-1);
+  const hasSlots = (): boolean =>
+    !indexes.peers.hasOpenSlots && slotsOf(indexes.peers.primaries.find(({ isSelf }) => isSelf)) === words.at(-1);
   const moved = JSON.stringify({ refusal: errors.slotsMoved });
   if (!hasSlots()) return moved;
   const part = await indexes.execute([words], Number(words.at(-2))).then(
@@ -109,7 +111,7 @@ async function ownPart({ indexes }: Server, words: readonly string[]): Promise<s
 }
 
 async function replyParts({ server, reply }: DoorCall, parts: readonly Extract<Part, { form: Form }>[]): Promise<void> {
-  // A key that MIGRATE is moving may be on two nodes.
+  // Nodes of rc.5 answer while MIGRATE moves keys, and a key may then be on two of them.
   const byKey = new Map(parts.flatMap(({ series }) => series.map((each) => [each[0], each])));
   const findings: Findings = {
     form: parts[0]!.form,

@@ -44,6 +44,11 @@ export class NodePeers implements Peers {
     return covered < SLOT_COUNT && this.#host.config.values['cluster-require-full-coverage'];
   }
 
+  get hasOpenSlots(): boolean {
+    const state = this.#host.cluster?.state;
+    return state !== undefined && state.migratingTo.size + state.importingFrom.size > 0;
+  }
+
   async call({ address }: Primary, words: readonly string[], timeoutMs: number, signal?: AbortSignal): ReturnType<Peers['call']> {
     const { clock } = this.#host;
     const peer = this.#view!.routes.find((node) => node.address === address && node.isUp);

@@ -1,6 +1,6 @@
 /**
  * Asks every primary about its keys. Each checks, before and after its work, that it has the definition and the slots which the asking node
- * expects. So the parts of an answer cover every slot once, or the client gets an error.
+ * expects, and none that moves key by key. So the parts of an answer cover every key once, or the client gets an error.
  */
 import { callAt } from '../../../base/clock.ts';
 import { attemptsMax, type Primary, retryStepMs, slotsOf } from '../../../commands/call/peers.ts';
@@ -54,5 +54,5 @@ export async function doPart<Result>(node: SearchNode, part: Part, work: (index:
 }
 
 export function checkSlots(node: SearchNode, { slots }: Part): void {
-  if (slotsOf(selfOf(node)) !== slots) throw new SearchError(slotsDiffer);
+  if (slotsOf(selfOf(node)) !== slots || node.indexes.peers.hasOpenSlots) throw new SearchError(slotsDiffer);
 }

@@ -11,6 +11,7 @@ import { Link, type PeersView, remote } from './link.ts';
 
 const links = new WeakMap<Indexes, Link>();
 
+const noPeers: PeersView = { primaries: [], lacksSlots: false, hasOpenSlots: false };
 const tellPeers = 'peers';
 remote(tellPeers, async ({ indexes }, view: PeersView) => void Object.assign(indexes.peers, view));
 
@@ -19,12 +20,13 @@ export function searchThreadOf(indexes: Indexes): Link {
   if (links.has(indexes)) return links.get(indexes)!;
   const { port1, port2 } = new MessageChannel();
   const link = new Link(port1, () => indexes);
-  let told: PeersView = { primaries: [], lacksSlots: false };
+  let told: PeersView = noPeers;
   // So the thread knows of every slot that has moved before an answer.
   link.headOfMessage = () => {
-    const { primaries, lacksSlots } = indexes.peers;
-    const isTold = lacksSlots === told.lacksSlots && primaries.length === told.primaries.length && primaries.every((primary, i) => primary === told.primaries[i]);
-    return isTold ? undefined : { id: 0, name: tellPeers, words: [told = { primaries, lacksSlots }] };
+    const { primaries, lacksSlots, hasOpenSlots } = indexes.peers;
+    const isTold = lacksSlots === told.lacksSlots && hasOpenSlots === told.hasOpenSlots &&
+      primaries.length === told.primaries.length && primaries.every((primary, i) => primary === told.primaries[i]);
+    return isTold ? undefined : { id: 0, name: tellPeers, words: [told = { primaries, lacksSlots, hasOpenSlots }] };
   };
   links.set(indexes, link);
   void indexes.runThread(port2).finally(async () => {
@@ -39,5 +41,5 @@ export function searchThreadOf(indexes: Indexes): Link {
 /** Makes the search thread's end. */
 export const serveQueries: IndexCode['serveQueries'] = (control, clock, port) => {
   const main: Link = new Link(port, () => indexes);
-  const indexes = { control, clock, main, peers: { primaries: [], lacksSlots: false } };
+  const indexes = { control, clock, main, peers: { ...noPeers } };
 };
