@@ -1,6 +1,7 @@
 /** A node on its machine, with a supervisor that starts it again whenever it has ended. Its log goes into the trace, and is watched for bugs. */
 import { readyLine } from '../../../src/lifecycle/log-lines.ts';
 import { type Reply, ReplyError } from '../../support/resp-reply.ts';
+import { type Directory, workingDirectory } from '../platform/disk.ts';
 import { type LogLine, Machine, Process, Thread } from '../platform/process.ts';
 import { fail, type Invariant, Violation } from '../violation.ts';
 import { Connection, noForwarding, port, type Words } from './connection.ts';
@@ -185,11 +186,18 @@ export class Node {
     if (this.hasBadDisk) world.risk('unsaved', world.settledMs);
     // An orderly stop writes a snapshot where there is no AOF.
     if (this.unloggedSinceMs < Infinity && (reason !== 'exit code 0' || this.directives['appendonly'] === 'yes')) world.risk('crash', this.unloggedSinceMs);
+    if (this.unloggedSinceMs < Infinity && this.directives['appendonly'] === 'yes') this.#dropSnapshot();
     [this.process, this.isReady, this.#isFailingOverByHand, this.stuckSinceMs] = [undefined, false, false, Infinity];
     this.endCount++;
     world.causes.plant('end of a node');
     world.scheduler.after(this.downMs, () => this.start());
     this.downMs = this.hasBadDisk ? 300 : 10;
+  }
+
+  /** A start refuses a snapshot that was taken while the AOF was off. The operator goes on with the AOF. */
+  #dropSnapshot(): void {
+    const directory = this.machine.disk.find(workingDirectory) as Directory;
+    directory.entries.delete('dump.rdb');
   }
 
   /** The node's own code is on the stack, and would catch an error. */
