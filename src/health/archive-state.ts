@@ -14,6 +14,9 @@ export interface ArchiveState {
 
 /** The archive is late once it lags by this much more than two intervals. */
 const spareSeconds = 60;
+const refusalAdvice =
+  'Nothing is backed up. If this data is to be the latest backup, stop any other server with this archive-url, ' +
+  'and run "tessera archive release".';
 
 /** Returns undefined for a node without an archive. */
 export function archiveStateOf(info: Fields): ArchiveState | undefined {
@@ -38,7 +41,9 @@ function clockProblems({ clockSkewSeconds: seconds }: ArchiveState): Problem[] {
 function uploadProblems({ state, error, intervalSeconds, uploadAgeSeconds, lagSeconds }: ArchiveState): Problem[] {
   const age = uploadAgeSeconds === null ? '' : `The last upload was ${uploadAgeSeconds} seconds ago. `;
   const detail = `${age}Check archive-url, its credentials and the network to it.`;
-  if (error !== '') return [{ code: 'archive-failing', level: 'warning', scope: 'node', summary: `the archive cannot be used: ${error}`, detail }];
+  const failure = { code: 'archive-failing', scope: 'node', summary: `the archive cannot be used: ${error}` } as const;
+  if (state === 'refused') return [{ ...failure, level: 'error', detail: `${age}${refusalAdvice}` }];
+  if (error !== '') return [{ ...failure, level: 'warning', detail }];
   if (state === 'restoring' || lagSeconds <= 2 * intervalSeconds + spareSeconds) return [];
   const summary = state === 'standby' ? `this standby is ${lagSeconds} seconds behind the archive` : `the archive lacks the last ${lagSeconds} seconds`;
   return [{ code: 'archive-late', level: 'warning', scope: 'node', summary, detail }];

@@ -1,6 +1,7 @@
 /** Finds what is wrong with a node itself, in the fields of its INFO. A field that a server does not have finds nothing. */
 import { type Fields, rowsNamed } from './info-fields.ts';
 import { filesDiffer, type Level, type Problem, tlsFilesUnusable } from './problem.ts';
+import { bytesText } from './wording.ts';
 
 type Finding = Problem | false;
 
@@ -9,6 +10,8 @@ const fullPercent = 90;
 const nearlyFullShare = 0.9;
 /** The rest of maxmemory-cold is reserved for fragmentation. */
 const coldShare = 3 / 4;
+/** Copies that were set aside are named once they take this share of what is free on their disk. */
+const setAsideShare = 0.1;
 const lagSecondsMax = 10;
 /** An incident is reported for this time. */
 const incidentSeconds = 60;
@@ -20,7 +23,7 @@ const linkAdvice = `Check the primary, the network, masterauth and this node's d
 export function nodeProblems(info: Fields): Problem[] {
   const rejections = (info.get('rejecting_commands') ?? '').split(',');
   return [...ofDirectory(info), ...ofFiles(info, rejections), ...ofReplication(info, rejections), ...ofMemory(info, rejections), ...ofClients(info, rejections), ...ofThreads(info)]
-    .concat(ofCertificates(info), ofIncidents(info), ofConfiguration(info), ofTlsFiles(info))
+    .concat(ofCertificates(info), ofIncidents(info), ofConfiguration(info), ofTlsFiles(info), ofSetAsideFiles(info))
     .filter((found) => found !== false);
 }
 
@@ -36,6 +39,14 @@ function ofDirectory(info: Fields): Finding[] {
     newer !== undefined && problem('newer-file-not-loaded', 'warning', `the start has not loaded the newer ${newer}`,
       'The log says how to load it. If it is obsolete, move it away.'),
   ];
+}
+
+function ofSetAsideFiles(info: Fields): Finding[] {
+  const [bytes, freeBytes] = [Number(info.get('set_aside_bytes')), Number(info.get('set_aside_disk_free_bytes'))];
+  if (!(bytes > 0 && bytes >= setAsideShare * freeBytes)) return [];
+  const summary = `copies that were set aside take ${bytesText(bytes)}, and ${bytesText(freeBytes)} of the disk are free`;
+  const remedy = `Nothing deletes them. Move away or delete these in dir: ${info.get('set_aside_files')}`;
+  return [problem('files-set-aside', bytes >= freeBytes ? 'warning' : 'advice', summary, remedy)];
 }
 
 function ofFiles(info: Fields, rejections: readonly string[]): Finding[] {

@@ -2,7 +2,7 @@
  * Something that is wrong with a node, or its cluster or group.
  *
  *   down      the node serves no data
- *   error     some commands fail, or read old data
+ *   error     some commands fail or read old data, or backups have stopped until an operator acts
  *   slow      commands succeed, and clients wait too long for them
  *   warning   clients notice nothing yet, but something has to be repaired
  *   advice    the node works, and is near a limit

@@ -116,6 +116,7 @@ const others: Record<string, readonly string[]> = {
     'work-bound largeWriteBytes',
   ],
   'the size of a report': [
+    'set-aside-files namesMax',
     'function-store runningBytes',
     'heaviest-keys nameBytesMax',
     'shard-stats errorCount otherErrorsMax readersMax',

@@ -12,6 +12,15 @@ import type { Broker } from '../../messages/broker.ts';
 import type { TrackedClient, Tracking } from '../../messages/tracking.ts';
 import type { ConfigValues } from '../../config/options.ts';
 
+/** The copies of data in `dir` that nothing deletes. */
+export interface SetAsideFiles {
+  /** The largest ones, as paths from `dir`. */
+  readonly names: readonly string[];
+  readonly bytes: number;
+  /** What is left of their disk. */
+  readonly freeBytes: number;
+}
+
 export interface ShardMemory {
   readonly usedBytes: number;
   /** The size of all pages that are in use, including the free room in them. */
@@ -154,7 +163,7 @@ export interface InfoSource {
     readonly compaction: DiskWork & { readonly failureCount: number };
     readonly backup: { readonly isRunning: boolean };
     /** What has become of the data files, or ''; and a file with newer data than the start has loaded. */
-    readonly directory?: { readonly loss: string };
+    readonly directory?: { readonly loss: string; readonly setAside: SetAsideFiles | undefined };
     /** Whether append-only files are in force. */
     readonly isLogging: boolean;
     /** The keys that were taken from dump.rdb at the start. */

@@ -29,6 +29,7 @@ export function persistenceFields(context: InfoContext): readonly Field[] {
     ['disk_stalled', Number(source.disk?.isStalled === true)],
     ['disk_holds_replies', Number(source.disk?.holdsReplies === true)],
     ...directoryFields(context),
+    ...setAsideFields(context),
     ...loadingFields(context),
   ];
 }
@@ -38,6 +39,16 @@ function directoryFields({ source }: InfoContext): readonly Field[] {
   const directory = source.persistence?.directory;
   return Object.entries({ data_files_lost: directory?.loss })
     .flatMap(([name, text]) => (text ? [[name, text.replace(/[\r\n]+/g, ' ')] as const] : []));
+}
+
+function setAsideFields({ source }: InfoContext): readonly Field[] {
+  const files = source.persistence?.directory?.setAside;
+  if (files === undefined) return [];
+  return [
+    ['set_aside_files', files.names.join(' ').replace(/[\r\n]+/g, ' ')],
+    ['set_aside_bytes', files.bytes],
+    ['set_aside_disk_free_bytes', files.freeBytes],
+  ];
 }
 
 function saveFields({ source, nowMs }: InfoContext): readonly Field[] {

@@ -9,6 +9,7 @@
 import { dirname, resolve } from 'node:path';
 import { fileSystem } from '../../base/lazy-modules.ts';
 import { LogWord } from '../../effects/effect-log.ts';
+import type { SetAsideFiles } from '../../observe/info/info-source.ts';
 import { runJob } from '../../persistence/file-job.ts';
 import { diskFiles } from '../../persistence/files.ts';
 import {
@@ -23,6 +24,7 @@ import { PersistenceError } from '../../persistence/persistence-error.ts';
 import type { Host } from '../host.ts';
 import { reenterDirectory } from '../threads/working-directory.ts';
 import { neverUsedMs, noteVerdict, noteWrittenMs } from './dump-age.ts';
+import { findSetAsideFiles } from './set-aside-files.ts';
 
 type Surroundings = Pick<Host, 'clock' | 'config' | 'logger' | 'pool'>;
 
@@ -44,6 +46,7 @@ export class DataDirectory {
   loss = '';
   /** The time that this process has last stored in `tessera.written`. */
   notedMs: number | undefined;
+  setAside: SetAsideFiles | undefined;
   readonly #host: Surroundings;
   readonly #files: KeptFiles;
   /** The inodes of `dir` when a snapshot was last written or loaded, and of the generation in force. */
@@ -85,7 +88,8 @@ export class DataDirectory {
     if (this.#isLooking) return;
     const looksAtFiles = ++this.#seconds % secondsBetweenFileLooks === 0 || this.loss !== '';
     this.#isLooking = true;
-    void this.look(looksAtFiles).finally(() => (this.#isLooking = false));
+    const measured = this.#seconds % secondsBetweenFileLooks === 1 && this.#measureSetAside();
+    void Promise.all([this.look(looksAtFiles), measured]).finally(() => (this.#isLooking = false));
   }
 
   /** Updates `loss`, and resolves with it. A disk that answers with other errors has lost nothing so far. */
@@ -149,6 +153,10 @@ export class DataDirectory {
     const inode = await inodeOf(directory);
     if (inode === undefined) return `${directory} is gone`;
     return inode === (this.#inodes.get(directory) ?? inode) ? '' : `${directory} has been replaced`;
+  }
+
+  async #measureSetAside(): Promise<void> {
+    this.setAside = await findSetAsideFiles(this.#host.config.values).catch(() => undefined);
   }
 
   #setLoss(loss: string): void {
