@@ -111,11 +111,14 @@ export class ColdLoans implements Lender {
   }
 
   #endLoan(loan: Loan): void {
-    const { arena } = loan.keyspace;
+    const { arena, unlinked } = loan.keyspace;
+    const { pendingCount } = unlinked;
     const open = arena.open(0);
     this.#lentBytes -= loan.bytes;
     if (loan.original === 0) this.#makeCold(loan);
     else this.#restoreOriginal(loan);
+    // A large collection has become the first of its database's unlinked values.
+    while (unlinked.pendingCount > pendingCount) unlinked.freeSomeOf(loan.db, freedBlocksPerStep);
     if (open !== loan.plain) arena.open(open);
   }
 
@@ -132,7 +135,7 @@ export class ColdLoans implements Lender {
 
   /** If the read has changed data, as PFCOUNT may, the original is outdated. */
   #restoreOriginal({ keyspace, db, slot, original, wasCompressed, bytes }: Loan): void {
-    const { arena, compressed, unlinked } = keyspace;
+    const { arena, compressed } = keyspace;
     const isWanted = !wasCompressed || compressed.quickReads(original) >= readsOfUse;
     const exceeded = isWanted ? this.#limits.of(db).filter((limit) => !limit.hasRoomForRead()) : [];
     const plain = keyspace.find(db, slot, arena.u8, keyOffset(arena, original), keyLength(arena, original));
@@ -144,9 +147,6 @@ export class ColdLoans implements Lender {
     for (const limit of exceeded) limit.wantRoom(bytes);
     if (isWanted && wasCompressed) compressed.noteRead(original, false);
     if (wasCompressed) compressed.addTo('decompressions', -1);
-    const { pendingCount } = unlinked;
     unnoticed(db, () => keyspace.install(db, slot, plain, original));
-    // A large collection has become the first of its database's unlinked values.
-    while (unlinked.pendingCount > pendingCount) unlinked.freeSomeOf(db, freedBlocksPerStep);
   }
 }

@@ -80,8 +80,11 @@ export class QuicklistDepth {
       if (taken === size) {
         lists.dropChunk(list);
       } else if (taken > 0) {
+        const wasCompressed = isCompressed(this.#arena.i32, lists.chunk);
         lists.changeChunk(list, lists.chunks.removeEqual(lists.expand(list), value, fromTail ? met - taken : 0, taken));
-        this.afterChange(list, first, first + 1);
+        if (wasCompressed && this.#packsAgain()) lists.compress(list);
+        else if (wasCompressed) lists.forgetTried(list);
+        this.compress(list, first, first + 1);
       }
       removed += taken;
       passed += size - taken;
