@@ -9,7 +9,20 @@
  */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { appendFileSync, cpSync, existsSync, globSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  cpSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -19,7 +32,10 @@ import { hotFolders, withPlainFields } from './src/boot/plain-fields.ts';
 const root = import.meta.dirname;
 const [next, dist] = [`${root}/dist.next`, `${root}/dist`];
 /** The files of src/testing that tests import. */
-const libraryEntries = { js: ['library', 'vitest', 'started-ioredis', 'started-ioredis-setup'], cjs: ['library', 'jest', 'ioredis', 'ioredis-setup'] } as const;
+const libraryEntries = {
+  js: ['library', 'vitest', 'started-ioredis-setup'],
+  cjs: ['library', 'jest', 'ioredis-setup'],
+} as const;
 const allLibraryEntries = [...new Set(Object.values(libraryEntries).flat())];
 /** A library that the sources load on first use, as the bundler leaves the call. It follows no such call by itself. */
 const lateLibrary = /(\bcreateRequire[\w$]*\([\w.]+\))\("([^."][^"]*)"\)/g;
@@ -37,7 +53,9 @@ const notePackages = {
 const stampCommit = {
   name: 'stamp commit',
   transform(code: string, path: string): { code: string; map: null } | undefined {
-    return path === `${root}/src/config/version.ts` ? { code: code.replace("'unbuilt'", JSON.stringify(commitName())), map: null } : undefined;
+    return path === `${root}/src/config/version.ts`
+      ? { code: code.replace("'unbuilt'", JSON.stringify(commitName())), map: null }
+      : undefined;
   },
 };
 
@@ -62,8 +80,12 @@ if (isForTesting) makeTestingPackage();
 
 function isFresh(): boolean {
   const builtMs = statSync(`${dist}/src/main.js`, { throwIfNoEntry: false })?.mtimeMs ?? 0;
-  const sources = ['src', 'workers'].flatMap((folder) => readdirSync(`${root}/${folder}`, { recursive: true, encoding: 'utf8' }).map((path) => `${folder}/${path}`));
-  return ['package.json', 'build.ts', 'src', 'workers', ...sources].every((path) => statSync(`${root}/${path}`).mtimeMs < builtMs);
+  const sources = ['src', 'workers'].flatMap((folder) =>
+    readdirSync(`${root}/${folder}`, { recursive: true, encoding: 'utf8' }).map((path) => `${folder}/${path}`),
+  );
+  return ['package.json', 'build.ts', 'src', 'workers', ...sources].every(
+    (path) => statSync(`${root}/${path}`).mtimeMs < builtMs,
+  );
 }
 
 /** Returns TESSERA_COMMIT, or else git's. Sources that are no commit get a digest, so that different programs never have the same name. */
@@ -73,11 +95,16 @@ function commitName(): string {
   if (given !== '') return given.slice(0, 8);
   const inputs = ['src', 'workers', 'build.ts', 'package.json', 'package-lock.json'];
   // A folder within another project's repository is not at that one's commit.
-  const git = (...words: string[]): string => (existsSync(`${root}/.git`) ? spawnSync('git', words, { cwd: root, encoding: 'utf8' }).stdout?.trim() ?? '' : '');
+  const git = (...words: string[]): string =>
+    existsSync(`${root}/.git`) ? (spawnSync('git', words, { cwd: root, encoding: 'utf8' }).stdout?.trim() ?? '') : '';
   const commit = git('rev-parse', '--verify', '--quiet', 'HEAD').slice(0, 8);
   if (commit !== '' && git('--no-optional-locks', 'status', '--porcelain', '--', ...inputs) === '') return commit;
-  const files = globSync([...inputs, '{src,workers}/**'], { cwd: root }).filter((path) => statSync(`${root}/${path}`).isFile()).toSorted();
-  const digest = shortHash(Buffer.concat(files.flatMap((path) => [Buffer.from(path), readFileSync(`${root}/${path}`)]))).slice(0, 8);
+  const files = globSync([...inputs, '{src,workers}/**'], { cwd: root })
+    .filter((path) => statSync(`${root}/${path}`).isFile())
+    .toSorted();
+  const digest = shortHash(
+    Buffer.concat(files.flatMap((path) => [Buffer.from(path), readFileSync(`${root}/${path}`)])),
+  ).slice(0, 8);
   return `${commit || 'source'}.${digest}`;
 }
 
@@ -100,8 +127,13 @@ async function bundle({ rolldown }: typeof import('rolldown')): Promise<void> {
   };
   const build = await rolldown({
     input: {
-      'src/shared/main': `${root}/src/main.ts`, 'src/node-check': `${root}/src/node-check.ts`, 'src/scripting/scripts': `${root}/src/scripting/scripts.ts`, ...threadEntries(),
-      ...Object.fromEntries(familyNames().map((name) => [`src/families/${name}/code`, `${root}/src/families/${name}/code.ts`])),
+      'src/shared/main': `${root}/src/main.ts`,
+      'src/node-check': `${root}/src/node-check.ts`,
+      'src/scripting/scripts': `${root}/src/scripting/scripts.ts`,
+      ...threadEntries(),
+      ...Object.fromEntries(
+        familyNames().map((name) => [`src/families/${name}/code`, `${root}/src/families/${name}/code.ts`]),
+      ),
       // Piscina begins its threads with the file of this name beside itself.
       'src/shared/worker': `${root}/node_modules/piscina/dist/worker.js`,
     },
@@ -111,8 +143,12 @@ async function bundle({ rolldown }: typeof import('rolldown')): Promise<void> {
     plugins: [notePackages, stampCommit, plainFields, { name: 'finish', renderChunk }],
   });
   const { output } = await build.write({
-    dir: next, format: 'esm', entryFileNames: '[name].js', chunkFileNames: 'src/shared/[name].js',
-    comments: false, sourcemap: 'hidden',
+    dir: next,
+    format: 'esm',
+    entryFileNames: '[name].js',
+    chunkFileNames: 'src/shared/[name].js',
+    comments: false,
+    sourcemap: 'hidden',
     // Each thread holds the text of what it has loaded. Functions and classes keep their names, for the stacks of
     // errors.
     minify: { compress: false, mangle: { keepNames: true }, codegen: { removeWhitespace: true, asciiOnly: true } },
@@ -131,7 +167,9 @@ async function bundle({ rolldown }: typeof import('rolldown')): Promise<void> {
   const page = readdirSync(`${next}/src/shared/page`).map((name) => `src/shared/page/${name}`);
   await writeArchive(rolldown, [...output.map(({ fileName }) => fileName), ...libraries, ...page]);
   // Nothing imports these at once. The tests of the packages have to make a server load each (test/packaging/late-parts.ts).
-  const entries = chunks.filter(({ isEntry, isDynamicEntry }) => isEntry || isDynamicEntry).map(({ fileName }) => fileName);
+  const entries = chunks
+    .filter(({ isEntry, isDynamicEntry }) => isEntry || isDynamicEntry)
+    .map(({ fileName }) => fileName);
   writeFileSync(`${next}/late-parts.json`, JSON.stringify([...entries, ...libraries].toSorted(), null, 2));
   writeFileSync(`${next}/THIRD-PARTY-LICENSES.txt`, [...bundledPackages].toSorted().map(licenceOf).join('\n\n'));
   rmSync(dist, { recursive: true, force: true });
@@ -140,26 +178,48 @@ async function bundle({ rolldown }: typeof import('rolldown')): Promise<void> {
 
 /** Returns a package's name and licence, with the texts that it has of it. Some have none, and only name their licence and author. */
 function licenceOf(folder: string): string {
-  const { name, version, license, author } = JSON.parse(readFileSync(`${folder}/package.json`, 'utf8')) as Record<string, string> & { author?: string | { name: string } };
-  const texts = readdirSync(folder).filter((file) => /^(licen[cs]e|copying|notice)/i.test(file)).map((file) => readFileSync(`${folder}/${file}`, 'utf8').trim());
+  const { name, version, license, author } = JSON.parse(readFileSync(`${folder}/package.json`, 'utf8')) as Record<
+    string,
+    string
+  > & { author?: string | { name: string } };
+  const texts = readdirSync(folder)
+    .filter((file) => /^(licen[cs]e|copying|notice)/i.test(file))
+    .map((file) => readFileSync(`${folder}/${file}`, 'utf8').trim());
   const credit = `By ${typeof author === 'object' ? author.name : author}. The package has no text of its licence.`;
   return `== ${name} ${version} (${license})\n\n${texts.join('\n\n') || credit}\n`;
 }
 
 /** Makes a file of each library that one of `codes` loads on first use. Returns their paths. */
-async function bundleLateLibraries(rolldown: typeof import('rolldown').rolldown, codes: readonly string[]): Promise<string[]> {
+async function bundleLateLibraries(
+  rolldown: typeof import('rolldown').rolldown,
+  codes: readonly string[],
+): Promise<string[]> {
   const names = new Set(codes.flatMap((code) => Array.from(code.matchAll(lateLibrary), ([, , name]) => name!)));
-  return await Promise.all([...names].map(async (name) => {
-    const library = await rolldown({ input: fileURLToPath(import.meta.resolve(name)), platform: 'node', plugins: [notePackages] });
-    // Names stay as they are, for the stacks of errors.
-    await library.write({ file: `${next}/${libraryPath(name)}`, format: 'cjs', comments: { legal: true }, minify: { compress: false, mangle: false } });
-    return libraryPath(name);
-  }));
+  return await Promise.all(
+    [...names].map(async (name) => {
+      const library = await rolldown({
+        input: fileURLToPath(import.meta.resolve(name)),
+        platform: 'node',
+        plugins: [notePackages],
+      });
+      // Names stay as they are, for the stacks of errors.
+      await library.write({
+        file: `${next}/${libraryPath(name)}`,
+        format: 'cjs',
+        comments: { legal: true },
+        minify: { compress: false, mangle: false },
+      });
+      return libraryPath(name);
+    }),
+  );
 }
 
 /** Has the code of a file in `folder` load those libraries from their files. */
 function takeLateLibraries(code: string, folder: string): string {
-  return code.replaceAll(lateLibrary, (_, require: string, name: string) => `${require}("${relative(folder, libraryPath(name))}")`);
+  return code.replaceAll(
+    lateLibrary,
+    (_, require: string, name: string) => `${require}("${relative(folder, libraryPath(name))}")`,
+  );
 }
 
 function libraryPath(name: string): string {
@@ -194,7 +254,12 @@ function withoutSources(map: string): string {
 async function bundleQuickPrograms(rolldown: typeof import('rolldown').rolldown): Promise<void> {
   const main = await writeProgram(rolldown, 'src/boot/quick-main');
   await writeStart(rolldown, 'src/boot/quick-start', { programName: main }, 'src/quick-start');
-  await writeStart(rolldown, 'src/boot/quick-shard', { programName: await writeProgram(rolldown, 'workers/shard') }, 'src/quick-shard');
+  await writeStart(
+    rolldown,
+    'src/boot/quick-shard',
+    { programName: await writeProgram(rolldown, 'workers/shard') },
+    'src/quick-shard',
+  );
 }
 
 /** Names stay as they are, for the stacks of errors. */
@@ -209,14 +274,25 @@ async function writeProgram(rolldown: typeof import('rolldown').rolldown, entry:
     input: `${root}/${entry}.ts`,
     platform: 'node',
     external: [/^node:/, '@napi-rs/nice'],
-    transform: { define: {
-      __dirname: 'moduleDirectory', 'import.meta.dirname': 'moduleDirectory', 'import.meta.url': 'moduleUrl', quickShardEntry: "'../quick-shard.js'",
-    } },
+    transform: {
+      define: {
+        __dirname: 'moduleDirectory',
+        'import.meta.dirname': 'moduleDirectory',
+        'import.meta.url': 'moduleUrl',
+        quickShardEntry: "'../quick-shard.js'",
+      },
+    },
     plugins: [stampCommit, plainFields, { name: 'all at once', transform: importAtOnce }, includeFamilies(entry)],
   });
-  const { output: [{ code }] } = await program.generate({ format: 'esm', codeSplitting: false, comments: false });
-  const body = takeBuiltins(takeLateLibraries(code, 'src/shared')).replaceAll('import.meta.url', 'moduleUrl')
-    .replace(/^export (\{.*\});?$/m, (_, names: string) => `return ${names.replaceAll(/([\w$]+) as ([\w$]+)/g, '$2: $1')};`);
+  const {
+    output: [{ code }],
+  } = await program.generate({ format: 'esm', codeSplitting: false, comments: false });
+  const body = takeBuiltins(takeLateLibraries(code, 'src/shared'))
+    .replaceAll('import.meta.url', 'moduleUrl')
+    .replace(
+      /^export (\{.*\});?$/m,
+      (_, names: string) => `return ${names.replaceAll(/([\w$]+) as ([\w$]+)/g, '$2: $1')};`,
+    );
   const text = await withoutSpaces(`(function (moduleDirectory, moduleUrl) {"use strict";${body}})`);
   // What is kept of one program must never be taken for another, and V8 compares only their lengths.
   const name = `program-${shortHash(text)}.js`;
@@ -225,10 +301,22 @@ async function writeProgram(rolldown: typeof import('rolldown').rolldown, entry:
 }
 
 /** Makes the one file `target` of `entry`, with the values of the constants that it declares. */
-async function writeStart(rolldown: typeof import('rolldown').rolldown, entry: string, constants: Record<string, unknown>, target: string): Promise<void> {
+async function writeStart(
+  rolldown: typeof import('rolldown').rolldown,
+  entry: string,
+  constants: Record<string, unknown>,
+  target: string,
+): Promise<void> {
   const define = Object.fromEntries(Object.entries(constants).map(([name, value]) => [name, JSON.stringify(value)]));
-  const start = await rolldown({ input: `${root}/${entry}.ts`, platform: 'node', external: [/^node:/], transform: { define } });
-  const { output: [{ code }] } = await start.generate({ format: 'esm', comments: false });
+  const start = await rolldown({
+    input: `${root}/${entry}.ts`,
+    platform: 'node',
+    external: [/^node:/],
+    transform: { define },
+  });
+  const {
+    output: [{ code }],
+  } = await start.generate({ format: 'esm', comments: false });
   writeFileSync(`${next}/${target}.js`, takeBuiltins(code));
 }
 
@@ -245,18 +333,23 @@ function importAtOnce(code: string, path: string): string {
     return 'export const rehearse = () => { throw new Error("servers of the testing library cannot rehearse"); };';
   }
   const imports: string[] = [];
-  const changed = code.replaceAll(/await import\('(\.[^']*)'\)|createRequire\(import\.meta\.url\)\(`(\.[^`$]*)\$\{.*?\}`\)/g, (_, module: string | undefined, sources: string | undefined) => {
-    imports.push(`import * as late${imports.length} from '${module ?? `${sources}ts`}';\n`);
-    return `late${imports.length - 1}`;
-  });
+  const changed = code.replaceAll(
+    /await import\('(\.[^']*)'\)|createRequire\(import\.meta\.url\)\(`(\.[^`$]*)\$\{.*?\}`\)/g,
+    (_, module: string | undefined, sources: string | undefined) => {
+      imports.push(`import * as late${imports.length} from '${module ?? `${sources}ts`}';\n`);
+      return `late${imports.length - 1}`;
+    },
+  );
   return imports.join('') + changed;
 }
 
 /** Has the entry import the families' code. Imports in src/families/load.ts would form a cycle with the core. */
 function includeFamilies(entry: string): import('rolldown').Plugin {
-  const lines = familyNames().map((name, i) =>
-    `import { code as code${i} } from ${JSON.stringify(`${root}/src/families/${name}/code.ts`)};
-    codes['${name}'] = code${i};`);
+  const lines = familyNames().map(
+    (name, i) =>
+      `import { code as code${i} } from ${JSON.stringify(`${root}/src/families/${name}/code.ts`)};
+    codes['${name}'] = code${i};`,
+  );
   const head = `import { codes } from ${JSON.stringify(`${root}/src/families/load.ts`)};${lines.join('')}\n`;
   return { name: 'families', transform: (code, path) => (path === `${root}/${entry}.ts` ? head + code : undefined) };
 }
@@ -267,11 +360,16 @@ async function bundleLibrary(rolldown: typeof import('rolldown').rolldown): Prom
     const input = Object.fromEntries(libraryEntries[ending].map((name) => [name, `${root}/src/testing/${name}.ts`]));
     const build = await rolldown({ input, platform: 'node', external: [/^node:/], plugins: [notePackages] });
     await build.write({
-      dir: `${next}/testing`, format: ending === 'js' ? 'esm' : 'cjs', entryFileNames: `[name].${ending}`, chunkFileNames: `shared/[name].${ending}`, exports: 'named', comments: false,
+      dir: `${next}/testing`,
+      format: ending === 'js' ? 'esm' : 'cjs',
+      entryFileNames: `[name].${ending}`,
+      chunkFileNames: `shared/[name].${ending}`,
+      exports: 'named',
+      comments: false,
     });
   }
-  // jest awaits the function that a module is, and require('ioredis') gives the class itself, with all others as its members.
-  for (const name of ['jest', 'ioredis-setup', 'ioredis']) {
+  // jest awaits the function that a module is.
+  for (const name of ['jest', 'ioredis-setup']) {
     appendFileSync(`${next}/testing/${name}.cjs`, '\nmodule.exports = exports.default;\n');
   }
 }
@@ -282,9 +380,30 @@ async function bundleLibrary(rolldown: typeof import('rolldown').rolldown): Prom
  */
 function writeTypes(): void {
   const made = mkdtempSync(`${tmpdir()}/tessera-types-`);
-  const words = ['--ignoreConfig', '--declaration', '--emitDeclarationOnly', '--outDir', made, '--rootDir', `${root}/src`, '--target', 'esnext', '--module', 'nodenext',
-    '--types', 'node', '--strict', '--allowImportingTsExtensions', '--skipLibCheck', ...allLibraryEntries.map((name) => `src/testing/${name}.ts`), 'src/server/redis-parser.d.ts'];
-  const { status, stdout } = spawnSync(process.execPath, [`${root}/node_modules/typescript/bin/tsc`, ...words], { cwd: root, encoding: 'utf8' });
+  const words = [
+    '--ignoreConfig',
+    '--declaration',
+    '--emitDeclarationOnly',
+    '--outDir',
+    made,
+    '--rootDir',
+    `${root}/src`,
+    '--target',
+    'esnext',
+    '--module',
+    'nodenext',
+    '--types',
+    'node',
+    '--strict',
+    '--allowImportingTsExtensions',
+    '--skipLibCheck',
+    ...allLibraryEntries.map((name) => `src/testing/${name}.ts`),
+    'src/server/redis-parser.d.ts',
+  ];
+  const { status, stdout } = spawnSync(process.execPath, [`${root}/node_modules/typescript/bin/tsc`, ...words], {
+    cwd: root,
+    encoding: 'utf8',
+  });
   if (status !== 0) throw new Error(`no types could be made: ${stdout}`);
   const wanted = new Set(allLibraryEntries.map((name) => `testing/${name}`));
   for (const path of wanted) {
@@ -310,14 +429,25 @@ function writeIfNew(path: string, text: string): void {
 function makeTestingPackage(): void {
   const target = `${root}/dist-testing`;
   rmSync(target, { recursive: true, force: true });
-  for (const path of ['dist', 'LICENSE', 'src/node-options.txt']) cpSync(`${root}/${path}`, `${target}/${path}`, { recursive: true, filter: (file) => !/\.(map|archive)$|late-parts\.json$|program-\w+\.js\./.test(file) });
+  for (const path of ['dist', 'LICENSE', 'src/node-options.txt'])
+    cpSync(`${root}/${path}`, `${target}/${path}`, {
+      recursive: true,
+      filter: (file) => !/\.(map|archive)$|late-parts\.json$|program-\w+\.js\./.test(file),
+    });
   removeOperatorsProgram(`${target}/dist`);
   // This package lacks the other pages, so links to them become plain text.
   const page = readFileSync(`${root}/docs/testing.md`, 'utf8');
   writeFileSync(`${target}/README.md`, page.replaceAll(/\[([^\][]+)\]\([\w./-]+(#[\w-]+)?\)/g, '$1'));
   const { version, license, type, main, types, exports } = manifest;
   const own = {
-    name: 'tessera-testing', version, description: 'Real Redis servers and clusters for tests, with a clock that moves', license, type, main, types, exports,
+    name: 'tessera-testing',
+    version,
+    description: 'Real Redis servers and clusters for tests, with a clock that moves',
+    license,
+    type,
+    main,
+    types,
+    exports,
     engines: { node: '>=24' },
   };
   writeFileSync(`${target}/package.json`, `${JSON.stringify(own, null, 2)}\n`);
@@ -332,7 +462,9 @@ function removeOperatorsProgram(folder: string): void {
   for (;;) {
     const parts = readdirSync(shared).filter((name) => name.endsWith('.js'));
     // The threads of doors load scripts and families from files of their own.
-    const texts = globSync('{workers,src/shared,src/scripting,src/families/*}/*.js', { cwd: folder }).map((path) => readFileSync(`${folder}/${path}`, 'utf8'));
+    const texts = globSync('{workers,src/shared,src/scripting,src/families/*}/*.js', { cwd: folder }).map((path) =>
+      readFileSync(`${folder}/${path}`, 'utf8'),
+    );
     // Piscina's worker is found by its name, and the programs by that which their starts know.
     const unused = parts.filter(
       (name) => !/^(worker|program-\w+)\.js$/.test(name) && !texts.some((text) => text.includes(`/${name}`)),
@@ -348,15 +480,20 @@ function familyNames(): string[] {
 
 /** Every file of `workers` is where a thread begins. */
 function threadEntries(): Record<string, string> {
-  return Object.fromEntries(readdirSync(`${root}/workers`).map((name) => [`workers/${name.replace(/\.ts$/, '')}`, `${root}/workers/${name}`]));
+  return Object.fromEntries(
+    readdirSync(`${root}/workers`).map((name) => [`workers/${name.replace(/\.ts$/, '')}`, `${root}/workers/${name}`]),
+  );
 }
 
 /**
  * An import of Node's own modules reads all that they export, which loads more modules that nobody uses: 10 ms a thread.
  */
 function takeBuiltins(code: string): string {
-  return code.replaceAll(/^import (?:\* as (\w+)|(\{.*\})) from ("node:.*");$/gm, (_, whole: string | undefined, names: string | undefined, module: string) =>
-    `const ${whole ?? names!.replaceAll(' as ', ': ')} = process.getBuiltinModule(${module});`);
+  return code.replaceAll(
+    /^import (?:\* as (\w+)|(\{.*\})) from ("node:.*");$/gm,
+    (_, whole: string | undefined, names: string | undefined, module: string) =>
+      `const ${whole ?? names!.replaceAll(' as ', ': ')} = process.getBuiltinModule(${module});`,
+  );
 }
 
 /**
@@ -364,13 +501,15 @@ function takeBuiltins(code: string): string {
  * an imported or exported name at each use. No module may assign to what it exports. Lines stay where they are, for the source maps.
  */
 function bindAsConstants(code: string): string {
-  return code.replaceAll(/^import \{ (.*) \} (from ".*";)$/gm, (_, list: string, from: string) => {
-    const pairs = pairsOf(list);
-    return `import { ${pairs.map(([outer, name]) => `${outer} as ${name}$in`)} } ${from} const ${pairs.map(([, name]) => `${name} = ${name}$in`)};`;
-  }).replace(/^export \{ (\S.*) \};$/m, (_, list: string) => {
-    const pairs = pairsOf(list);
-    return `const ${pairs.map(([name, outer]) => `${outer}$out = ${name}`)}; export { ${pairs.map(([, outer]) => `${outer}$out as ${outer}`)} };`;
-  });
+  return code
+    .replaceAll(/^import \{ (.*) \} (from ".*";)$/gm, (_, list: string, from: string) => {
+      const pairs = pairsOf(list);
+      return `import { ${pairs.map(([outer, name]) => `${outer} as ${name}$in`)} } ${from} const ${pairs.map(([, name]) => `${name} = ${name}$in`)};`;
+    })
+    .replace(/^export \{ (\S.*) \};$/m, (_, list: string) => {
+      const pairs = pairsOf(list);
+      return `const ${pairs.map(([name, outer]) => `${outer}$out = ${name}`)}; export { ${pairs.map(([, outer]) => `${outer}$out as ${outer}`)} };`;
+    });
 }
 
 /** Returns the two names of each item in a list such as `a as b, c`. */
@@ -381,7 +520,9 @@ function pairsOf(list: string): string[][] {
 /** A source of ASCII alone is read without decoding, and takes half the memory. What is beyond stands in strings only. */
 function escapeBeyondAscii(code: string): string {
   return code.replaceAll(/\P{ASCII}/gu, (character) => {
-    const units = Array.from({ length: character.length }, (_, i) => character.charCodeAt(i).toString(16).padStart(4, '0'));
+    const units = Array.from({ length: character.length }, (_, i) =>
+      character.charCodeAt(i).toString(16).padStart(4, '0'),
+    );
     return units.map((unit) => `\\u${unit}`).join('');
   });
 }

@@ -93,8 +93,10 @@ it('has every part that a server loads late', async () => {
   expect(await useServerParts(port, httpPort)).toEqual([]);
 });
 
-it.runIf(isLong).each(['ioredis-mock', 'tessera-testing/ioredis'])('an application has the same tests on %s', (module) => {
-  writeFileSync(join(application, 'vitest.config.js'), `export default { test: { alias: { ioredis: '${module}' } } };`);
+it.runIf(isLong).each([
+  "alias: { ioredis: 'ioredis-mock' }", "setupFiles: ['tessera-testing/ioredis/setup']",
+])('an application has the same tests with %s', (setting) => {
+  writeFileSync(join(application, 'vitest.config.js'), `export default { test: { ${setting} } };`);
   expect(run(['node_modules/vitest/vitest.mjs', 'run', patience], application)).toBe('passed');
 });
 

@@ -1,6 +1,7 @@
 /** Clients of ioredis in the tests of an application, with the package as it is installed and the real runners: none reaches the application's server. */
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { startServer } from '../../src/testing/library.ts';
@@ -107,19 +108,14 @@ test('the setup file in the runner of Node', () => {
   })).toBe('passed');
 });
 
-test.runIf(isLong)('an alias in vitest', () => {
-  const config = "export default { test: { alias: { ioredis: 'tessera-testing/ioredis' } } };";
-  expect(run(vitest, { 'vitest.config.mjs': config, 'all.test.mjs': moduleHead + clientTests })).toBe('passed');
+test('no module stands in for ioredis, since a mock is not loaded for a package that has its own copy', () => {
+  const require = createRequire(join(application, 'package.json'));
+  expect(() => require.resolve('tessera-testing/ioredis')).toThrow('not defined by "exports"');
 });
 
-test.runIf(isLong)('a mapped name in jest', () => {
-  const config = "module.exports = { moduleNameMapper: { '^ioredis$': 'tessera-testing/ioredis' } };";
-  expect(run(jest, { 'jest.config.js': config, 'all.test.js': `const Redis = require('ioredis'); ${clientTests}` })).toBe('passed');
-});
-
-test('jest.mock holds for its own file, whose open clients leave the next files alone', () => {
-  const mocking = `
-    jest.mock('ioredis', () => require('tessera-testing/ioredis'));
+test('the setup module holds for the file that requires it, whose open clients leave the next files alone', () => {
+  const redirected = `
+    require('tessera-testing/ioredis/setup');
     const Redis = require('ioredis');
     test('takes its own job', async () => {
       const redis = new Redis({ host: '127.0.0.1', port: process.env.APPLICATION_PORT, retryStrategy: () => 0 });
@@ -128,7 +124,9 @@ test('jest.mock holds for its own file, whose open clients leave the next files 
       expect(await redis.blpop('jobs', 0.2)).toBe(null);
       expect(await redis.info('clients')).toContain('blocked_clients:0');
       void redis.blpop('jobs', 0);
-    });`;
+    });
+    const mailer = require('mailer');
+    ${onlyPackage}`;
   const plain = `
     const Redis = require('ioredis');
     test('is not redirected', () => expect(new Redis({ port: process.env.APPLICATION_PORT, lazyConnect: true }).connector.constructor.name).toBe('StandaloneConnector'));`;
@@ -137,7 +135,7 @@ test('jest.mock holds for its own file, whose open clients leave the next files 
     cacheResults() {}
   };`;
   expect(run([...jest, '--testSequencer=./in-order.js'], {
-    'in-order.js': inOrder, '1.test.js': mocking, '2.test.js': mocking, '3.test.js': plain,
+    'in-order.js': inOrder, '1.test.js': redirected, '2.test.js': redirected, '3.test.js': plain,
   })).toBe('passed');
 });
 

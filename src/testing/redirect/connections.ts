@@ -1,6 +1,6 @@
 /** The connections of a test file's clients. */
 import type { Socket } from 'node:net';
-import { findJest } from '../jest-object.ts';
+import { isInJest } from '../jest-object.ts';
 import { onNextFile } from '../test-file.ts';
 import type { RedisClient } from './client.ts';
 
@@ -9,7 +9,7 @@ const blockingCommands = /^(b[lrz]\w*(pop|move)\w*|xread(group)?|wait(aof)?)$/i;
 export class Connections {
   readonly #sockets = new Set<Socket>();
   /** jest keeps its process alive while a test runs, and afterwards waits for whatever else does. */
-  readonly #isJest = findJest() !== undefined;
+  readonly #isJest = isInJest();
   /** Resolves when all data that clients were given is stored. */
   #seeded: Promise<unknown> = Promise.resolve();
   #seedCount = 0;
