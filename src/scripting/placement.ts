@@ -7,8 +7,8 @@ import { ScriptKind, type ScriptStore } from '../channel/script-store.ts';
 
 /** So many short calls in a row make up for compiling a script in the doors, and for a suspended call. */
 export const shortCallsMin = 64;
-/** Doors compile a small script quickly, and its calls on a cold worker hold up other clients. */
-const [bytesPerFirstCall, firstCallsMin] = [64, 4];
+/** Doors compile a small script quickly, and the calls of any script on a cold worker hold up other clients. */
+const [bytesPerFirstCall, firstCallsMin, firstCallsMax] = [64, 4, 12];
 /** A door would take too long to compile a longer text. */
 const sourceBytesMax = 64 * 1024;
 
@@ -17,7 +17,7 @@ export const suspendsAtRandom: boolean = process.env['TESSERA_SUSPEND_SCRIPTS'] 
 
 /** Returns the number of short calls after which doors get a new script. */
 export function firstShortCalls(source: string): number {
-  return Math.min(shortCallsMin, firstCallsMin + Math.floor(source.length / bytesPerFirstCall));
+  return Math.min(firstCallsMax, firstCallsMin + Math.floor(source.length / bytesPerFirstCall));
 }
 
 export class Placement {

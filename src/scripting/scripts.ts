@@ -16,6 +16,7 @@ import { ScriptExecutor, type ScriptsParts, type SuspendedScript } from './scrip
 
 const asyncWord = wordBytes('async');
 const syncWord = wordBytes('sync');
+const newestMax = 8;
 
 /** A script that the store has in its present generation. */
 interface CachedScript {
@@ -36,6 +37,8 @@ export class Scripts implements ScriptRunner {
   readonly #byText = new Map<string, CachedScript>();
   /** Outlasts the look-ups above, which begin anew at each eviction. The scripts that were looked up last come last. */
   readonly #compiledByDigest = new Map<string, CompiledScript>();
+  /** The last scripts that were loaded or evaluated for the first time. A library calls its own again at once. */
+  readonly #newest = new Map<string, CompiledScript>();
   #generation = 0;
 
   static readonly prepare = compileSample;
@@ -132,7 +135,8 @@ export class Scripts implements ScriptRunner {
     if (known !== undefined && traits === 0) return known;
     const digest = digestOf(text);
     try {
-      const compiled = this.#compiledByDigest.get(digest) ?? this.#engine.compile(digest, text);
+      const kept = this.#compiledByDigest.get(digest) ?? this.#newest.get(digest);
+      const compiled = kept ?? this.#engine.compile(digest, text);
       const isNew = this.#parts.store.missingOf([digest]).length > 0;
       if (!this.#parts.store.add(digest, { text, traits: traits | compiled.traits })) {
         call.fail(scriptErrors.scriptsFull);
@@ -140,7 +144,7 @@ export class Scripts implements ScriptRunner {
       }
       const script = { compiled, useSlot: this.#parts.store.useSlotOf(digest) };
       // Compiled code takes some 20 KB, and many scripts are only loaded, or evaluated once.
-      if (isNew || traits === ScriptTrait.loaded) return script;
+      if (isNew || traits === ScriptTrait.loaded) return this.#keepBriefly(digest, script);
       this.#keep(digest, compiled);
       this.#byDigest.set(digest, script);
       this.#byText.set(text, script);
@@ -149,6 +153,12 @@ export class Scripts implements ScriptRunner {
       call.fail(thrown instanceof ScriptRefusal ? thrown.text : scriptErrors.notCompiled(this.#executor.reasonOf(thrown)));
       return undefined;
     }
+  }
+
+  #keepBriefly(digest: string, script: CachedScript): CachedScript {
+    const newest = this.#newest.set(digest, script.compiled);
+    if (newest.size > newestMax) newest.delete(newest.keys().next().value!);
+    return script;
   }
 
   #keep(digest: string, compiled: CompiledScript): void {
@@ -162,6 +172,7 @@ export class Scripts implements ScriptRunner {
     const { generation } = this.#parts.store;
     if (generation === this.#generation) return;
     this.#generation = generation;
+    for (const digest of this.#parts.store.missingOf([...this.#newest.keys()])) this.#newest.delete(digest);
     this.#forget(this.#parts.store.missingOf([...this.#compiledByDigest.keys()]));
   }
 

@@ -7,10 +7,12 @@ import { Leash } from '../../lifecycle/leash.ts';
 export interface RehearsalLength {
   readonly passesMax: number;
   readonly msMax: number;
+  /** Whether it goes on after that, while the door is idle. */
+  readonly hasSequel?: true;
 }
 
 /** Nobody serves while a lone server starts. One pass shows V8 all branches, so that it deoptimizes little later. */
-const ofLoneServer = { passesMax: 1, msMax: 800 };
+const ofLoneServer = { passesMax: 1, msMax: 800, hasSequel: true } as const;
 /** The other doors are overloaded meanwhile. */
 const ofFurtherDoor = { passesMax: Infinity, msMax: 800 };
 /** Other nodes serve while a member or a replica starts. */

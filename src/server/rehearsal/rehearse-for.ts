@@ -2,20 +2,38 @@
 import { flushCompileCache } from 'node:module';
 import { performance } from 'node:perf_hooks';
 import type { Logger } from '../../base/logger.ts';
+import type { Door } from '../../door/door.ts';
+import { IdleTime } from './idle-time.ts';
 import type { RehearsalLength } from './rehearsal-length.ts';
+import type { Outcome } from './rehearse.ts';
 import type { Model } from './scratch-node.ts';
 
-/** The thread must have no clients yet. A rehearsal that fails leaves it cold, and harms nothing else. */
-export async function rehearseFor(length: RehearsalLength | undefined, model: Model, logger: Logger): Promise<void> {
-  if (length === undefined) return;
+/**
+ * Resolves when the door may open, which must have no clients yet. `ended` resolves when the sequel is over too. A
+ * rehearsal that fails leaves the thread cold, and harms nothing else.
+ */
+export async function rehearseFor(
+  length: RehearsalLength | undefined,
+  model: Model,
+  logger: Logger,
+  door?: Door,
+): Promise<{ readonly ended: Promise<void> }> {
+  if (length === undefined) return { ended: Promise.resolve() };
   const fromMs = performance.now();
   const isOver = (): boolean => performance.now() - fromMs > length.msMax;
-  try {
-    const { rehearse } = await import('./rehearse.ts');
-    const { exchangeCount, problems } = await rehearse(model, length.passesMax, isOver);
+  const mayOpen = Promise.withResolvers<void>();
+  let message = 'Warmed up';
+  const report = (outcome: Outcome): void => {
     flushCompileCache();
-    logger.debug('Warmed up', { exchangeCount, problems, ms: Math.round(performance.now() - fromMs) });
-  } catch (error) {
-    logger.warning('The warm-up has failed, so the first requests will be slower', { error });
-  }
+    logger.debug(message, { ...outcome, ms: Math.round(performance.now() - fromMs) });
+    message = 'Warmed up further while idle';
+    mayOpen.resolve();
+  };
+  const idleTime = length.hasSequel && door && new IdleTime(door);
+  const sequel = idleTime && { begin: report, next: () => idleTime.next() };
+  const ended = import('./rehearse.ts')
+    .then(async ({ rehearse }) => report(await rehearse(model, length.passesMax, isOver, sequel)))
+    .catch((error: unknown) => logger.warning('The warm-up has failed, so the first requests will be slower', { error }));
+  await Promise.race([mayOpen.promise, ended]);
+  return { ended };
 }
