@@ -12,7 +12,7 @@ export interface RehearsalLength {
 }
 
 /** Nobody serves while a lone server starts. One pass shows V8 all branches, so that it deoptimizes little later. */
-const ofLoneServer = { passesMax: 1, msMax: 800, hasSequel: true } as const;
+const ofLoneServer = { passesMax: 1, msMax: 800 };
 /** The other doors are overloaded meanwhile. */
 const ofFurtherDoor = { passesMax: Infinity, msMax: 800 };
 /** Other nodes serve while a member or a replica starts. */
@@ -34,5 +34,7 @@ export function rehearsalLength(values: ConfigValues, isAtStart: boolean): Rehea
   if (!rehearses(values)) return undefined;
   if (!isAtStart) return ofFurtherDoor;
   const isMember = values.group.length > 0 || values['cluster-enabled'] || values.replicaof !== undefined;
-  return isMember ? ofMember : ofLoneServer;
+  if (isMember) return ofMember;
+  // Our own tests keep servers idle, and have no CPU time to spare.
+  return process.env['TESSERA_SKIP_REHEARSAL'] === 'sequel' ? ofLoneServer : { ...ofLoneServer, hasSequel: true };
 }

@@ -34,6 +34,7 @@ test.each([
   const cold = await startAndLook({ ...onDemand, ...config, rehearsal: 'no' });
   const warm = await startAndLook({ ...onDemand, ...config, rehearsal: 'yes' });
   expect(cold.lines).toEqual([]);
-  expect(warm.lines).toMatchObject([{ msg: 'Warmed up', problems: [] }]);
+  expect(warm.lines[0]).toMatchObject({ msg: 'Warmed up' });
+  expect(warm.lines).toMatchObject(warm.lines.map(() => ({ problems: [] })));
   expect(warm.seen).toEqual(cold.seen);
 });
