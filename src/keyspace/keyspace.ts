@@ -328,9 +328,9 @@ export class Keyspace {
 
   /** Removes the expiry; false if there was none. */
   clearExpiry(db: number, slot: number, entry: number): boolean {
-    changeMark.isSet = true;
     const before = this.arena.i32[entry * 2]!;
     if ((before & expiryFlag) === 0) return false;
+    changeMark.isSet = true;
     this.#setHead(db, slot, entry, before & ~(expiryFlag | ownExpiryFlag));
     return true;
   }

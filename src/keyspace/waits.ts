@@ -4,6 +4,9 @@
  * and so do lines that are empty: whoever serves takes them from there (shard/waiters.ts). A wait keeps the command as it is to
  * be executed then, about that one key. While nobody waits there is no table, and a writer asks for nothing.
  *
+ * Waits of one kind, such as those of a stream's group, stand together in their line. If the key has nothing for one, the
+ * rest of its kind is skipped. A kind's record is a line in the table, with the complement of its real line as database.
+ *
  *   root word 8   the table: as many chains of lines by key, then as many of waits by client     9   how many waits
  *             10  chains of a kind     11  first and 12  last line of the queue     13  lines, and 14  those with `anyChange`
  *             17  waits of clients that also wait in other shards
@@ -13,6 +16,7 @@
 import { copyBytes } from '../base/copy-bytes.ts';
 import { compareBytes } from '../base/compare-bytes.ts';
 import { Purpose, type Arena } from '../memory/arena.ts';
+import { LineWord, type Name, type NewKind, type NewWait, WaitWord, type WordSource } from './wait-records.ts';
 
 const tableWord = 8;
 const countWord = 9;
@@ -23,81 +27,10 @@ const linesWord = 13;
 const anyChangeLinesWord = 14;
 const spanningWord = 17;
 const leastChains = 16;
-
-const LineWord = {
-  /** The next line of the chain. */
-  next: 0,
-  hash: 1,
-  db: 2,
-  first: 3,
-  last: 4,
-  /** The number of the line's waits that have `anyChange`. */
-  anyChange: 5,
-  /** The next line of the queue, or `queueEnd`; 0 for a line that is not in the queue. */
-  nextReady: 6,
-  keyBytes: 7,
-  /** Tells which of two lines in the queues of different shards has become ready first. */
-  readyNumber: 8,
-  key: 9,
-} as const;
 const queueEnd = -1;
 
 /** Numbers the lines that this thread puts into queues. A suspended script takes the count along to its worker. */
 export const readyLines = { count: 0 };
-
-export const WaitWord = {
-  line: 0,
-  previous: 1,
-  next: 2,
-  nextOfClient: 3,
-  /** The client's position among the door's sessions. */
-  client: 4,
-  /** The value of the client's claim while it waits for this (channel/control.ts). */
-  claim: 5,
-  /** The run that is to be answered, and its context (channel/records.ts). */
-  run: 6,
-  context: 7,
-  /** The type that the key has to be of. */
-  type: 8,
-  /** The slot of another key that the command writes to; -1 for none. */
-  target: 9,
-  /** 1 if the client has to know of any change to the key, be it that it has gone. */
-  anyChange: 10,
-  /** 1 once the door has been asked for the shard of `target`. */
-  called: 11,
-  /** The command's row in the table, and its number of arguments. */
-  id: 12,
-  argc: 13,
-  /** The place of the key among those that the command waits for. */
-  rank: 14,
-  /** 1 if some of those are in other shards. */
-  spans: 15,
-  args: 16,
-} as const;
-
-/** A wait to be added. */
-export interface NewWait {
-  readonly client: number;
-  readonly claim: number;
-  readonly run: number;
-  readonly context: number;
-  readonly type: number;
-  readonly target: number;
-  readonly anyChange: boolean;
-  readonly rank: number;
-  readonly spans: boolean;
-  readonly id: number;
-  /** The command's arguments, by their places among those of `from`, or as bytes. */
-  readonly words: readonly (number | Uint8Array)[];
-  readonly from: WordSource;
-}
-
-/** The arguments of a command where they lie. */
-export interface WordSource {
-  readonly bytes: Uint8Array;
-  offset(i: number): number;
-  length(i: number): number;
-}
 
 export class Waits {
   readonly #arena: Arena;
@@ -135,9 +68,9 @@ export class Waits {
     this.#makeRoom();
     const { words, from } = wait;
     const line = this.find(db, hash, from.bytes, from.offset(key), from.length(key)) || this.#openLine(db, hash, from, key);
-    const last = this.#arena.i32[line * 2 + LineWord.last]!;
+    const newest = this.#arena.i32[line * 2 + LineWord.newest]!;
     // A command may name a key twice.
-    if (last !== 0 && this.word(last, WaitWord.client) === wait.client && this.word(last, WaitWord.claim) === wait.claim) return;
+    if (newest !== 0 && this.word(newest, WaitWord.client) === wait.client && this.word(newest, WaitWord.claim) === wait.claim) return;
     let bytes = 0;
     for (const word of words) bytes += typeof word === 'number' ? from.length(word) : word.length;
     const added = this.#arena.tryAlloc((WaitWord.args + words.length * 2) * 4 + bytes, Purpose.index);
@@ -146,7 +79,7 @@ export class Waits {
       this.#arena.alloc(bytes, Purpose.index);
     }
     this.#write(added, wait);
-    this.#append(line, added);
+    this.#insert(line, added, wait.kind === undefined ? 0 : this.#kindIn(line, wait.kind));
     this.#linkToClient(added);
     this.#arena.i32[this.#arena.rootIndex + countWord]! += 1;
     this.#arena.i32[this.#arena.rootIndex + spanningWord]! += Number(wait.spans);
@@ -192,7 +125,7 @@ export class Waits {
   }
 
   markAllReady(): void {
-    for (const line of this.#chained(0, LineWord.next)) this.markReady(line);
+    for (const line of this.#chained(0, LineWord.next)) if (this.databaseOf(line) >= 0) this.markReady(line);
   }
 
   /** Takes the first line out of the queue, and returns 0 if there is none. The caller closes a line that is empty. */
@@ -210,10 +143,7 @@ export class Waits {
   /** Gives back a line that is empty and not in the queue, and the table with the last. */
   close(line: number): void {
     const { i32, rootIndex } = this.#arena;
-    let from = this.#chainOfKey(i32[line * 2 + LineWord.hash]!);
-    while (i32[from] !== line) from = i32[from]! * 2 + LineWord.next;
-    i32[from] = i32[line * 2 + LineWord.next]!;
-    this.#arena.free(line, Purpose.index);
+    this.#freeRecord(line);
     i32[rootIndex + linesWord]! -= 1;
     if (this.count > 0 || this.hasReady) return;
     this.#arena.free(i32[rootIndex + tableWord]!, Purpose.index);
@@ -243,6 +173,12 @@ export class Waits {
 
   first(line: number): number {
     return this.#arena.i32[line * 2 + LineWord.first]!;
+  }
+
+  /** Returns the next wait in the line that is not of the same kind, or 0. */
+  nextOfOtherKind(wait: number): number {
+    const kind = this.word(wait, WaitWord.kind);
+    return this.word(kind === 0 ? wait : this.#arena.i32[kind * 2 + LineWord.last]!, WaitWord.next);
   }
 
   /** Returns one of the words of a wait, which WaitWord names. */
@@ -299,6 +235,12 @@ export class Waits {
     const [previous, next] = [i32[at + WaitWord.previous]!, i32[at + WaitWord.next]!];
     i32[previous === 0 ? line * 2 + LineWord.first : previous * 2 + WaitWord.next] = next;
     i32[next === 0 ? line * 2 + LineWord.last : next * 2 + WaitWord.previous] = previous;
+    if (i32[line * 2 + LineWord.newest] === wait) i32[line * 2 + LineWord.newest] = 0;
+    const kind = i32[at + WaitWord.kind]!;
+    if (kind !== 0 && i32[kind * 2 + LineWord.last] === wait) {
+      if (previous !== 0 && this.word(previous, WaitWord.kind) === kind) i32[kind * 2 + LineWord.last] = previous;
+      else this.#freeRecord(kind);
+    }
     this.#countAnyChange(line, -i32[at + WaitWord.anyChange]!);
     let from = this.#chainOfClient(i32[at + WaitWord.client]!);
     while (i32[from] !== wait) from = i32[from]! * 2 + WaitWord.nextOfClient;
@@ -312,15 +254,37 @@ export class Waits {
   #openLine(db: number, hash: number, from: WordSource, key: number): number {
     const length = from.length(key);
     const line = this.#arena.alloc(LineWord.key * 4 + length, Purpose.index);
+    this.#arena.i32[this.#arena.rootIndex + linesWord]! += 1;
+    return this.#addRecord(line, db, hash, { bytes: from.bytes, offset: from.offset(key), length });
+  }
+
+  /** Returns the record of the kind that a new wait joins. It is 0 if the wait has to stand alone. */
+  #kindIn(line: number, kind: NewKind): number {
+    const { i32 } = this.#arena;
+    const hash = kind.hash ^ i32[line * 2 + LineWord.hash]!;
+    const known = this.find(~line, hash, kind.bytes, kind.offset, kind.length);
+    if (known !== 0) return kind.keepsOrder && i32[known * 2 + LineWord.last] !== i32[line * 2 + LineWord.last] ? 0 : known;
+    const record = this.#arena.tryAlloc(LineWord.key * 4 + kind.length, Purpose.index);
+    return record === 0 ? 0 : this.#addRecord(record, ~line, hash, kind);
+  }
+
+  #addRecord(line: number, db: number, hash: number, { bytes, offset, length }: Name): number {
     const { i32, u8 } = this.#arena;
     i32.fill(0, line * 2, line * 2 + LineWord.key);
     i32[line * 2 + LineWord.hash] = hash;
     i32[line * 2 + LineWord.db] = db;
     i32[line * 2 + LineWord.keyBytes] = length;
-    copyBytes(u8, this.keyOffset(line), from.bytes, from.offset(key), length);
-    i32[this.#arena.rootIndex + linesWord]! += 1;
+    copyBytes(u8, this.keyOffset(line), bytes, offset, length);
     this.#linkToKey(line);
     return line;
+  }
+
+  #freeRecord(line: number): void {
+    const { i32 } = this.#arena;
+    let from = this.#chainOfKey(i32[line * 2 + LineWord.hash]!);
+    while (i32[from] !== line) from = i32[from]! * 2 + LineWord.next;
+    i32[from] = i32[line * 2 + LineWord.next]!;
+    this.#arena.free(line, Purpose.index);
   }
 
   #write(wait: number, { client, claim, run, context, type, target, anyChange, rank, spans, id, words, from }: NewWait): void {
@@ -350,14 +314,19 @@ export class Waits {
     }
   }
 
-  #append(line: number, wait: number): void {
+  /** Puts a wait behind the last of its kind, or else at the end of the line. */
+  #insert(line: number, wait: number, kind: number): void {
     const { i32 } = this.#arena;
-    const last = i32[line * 2 + LineWord.last]!;
+    const last = (kind !== 0 && i32[kind * 2 + LineWord.last]!) || i32[line * 2 + LineWord.last]!;
+    const next = last === 0 ? 0 : this.word(last, WaitWord.next);
+    i32[wait * 2 + WaitWord.kind] = kind;
     i32[wait * 2 + WaitWord.line] = line;
     i32[wait * 2 + WaitWord.previous] = last;
-    i32[wait * 2 + WaitWord.next] = 0;
+    i32[wait * 2 + WaitWord.next] = next;
     i32[last === 0 ? line * 2 + LineWord.first : last * 2 + WaitWord.next] = wait;
-    i32[line * 2 + LineWord.last] = wait;
+    i32[next === 0 ? line * 2 + LineWord.last : next * 2 + WaitWord.previous] = wait;
+    i32[line * 2 + LineWord.newest] = wait;
+    if (kind !== 0) i32[kind * 2 + LineWord.last] = wait;
     this.#countAnyChange(line, i32[wait * 2 + WaitWord.anyChange]!);
   }
 

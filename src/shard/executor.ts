@@ -9,6 +9,7 @@ import { Setting } from '../channel/control.ts';
 import { Counter } from '../channel/shard-stats.ts';
 import { ColdReadError } from '../cold/cold-files.ts';
 import type { Call } from '../commands/call/call.ts';
+import { changeCountOf } from '../commands/call/change-count.ts';
 import { dropLines, showLines, takeLines } from '../commands/call/monitor-lines.ts';
 import { readCompressed } from '../commands/call/read-compressed.ts';
 import { UndeclaredKeyError } from '../commands/call/undeclared-key.ts';
@@ -227,7 +228,7 @@ export class Executor {
     if (assertsAll && !this.#hasParts) assertHeldDataStays(call, removals);
     const { stats } = this.#shard;
     if (call.failed) stats.countFailed(call.id);
-    if (changeMark.isSet && !this.#hasParts) stats.f64[Counter.changes]! += call.changes || 1;
+    if (changeMark.isSet && !this.#hasParts) stats.f64[Counter.changes]! += changeCountOf(call);
     const replyBytes = this.#stream.written(this.#reply) - written;
     if (this.#looksAtSizes || (replyBytes > maxRingCommandBytes && !this.#accounting.isInternal)) {
       reportIfLarge(call, this.#stream.isPostponed ? -1 : replyBytes, this.#shard.onLarge);

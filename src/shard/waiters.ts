@@ -18,10 +18,12 @@ import { claimOf, type Control, releasedClaim, Setting } from '../channel/contro
 import type { NewsWriter } from '../channel/news.ts';
 import { contextDb, contextFlags, contextResp, ReplyKind, RequestFlag } from '../channel/records.ts';
 import type { Call } from '../commands/call/call.ts';
-import type { KeyWait, KeyWaits } from '../commands/call/key-waits.ts';
+import type { KeyWait, KeyWaits, WaitKind } from '../commands/call/key-waits.ts';
+import { flagsOf } from '../commands/table/table.ts';
 import { typeOfKey, ValueType } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
-import { WaitWord, type Waits } from '../keyspace/waits.ts';
+import { type NewKind, WaitWord } from '../keyspace/wait-records.ts';
+import type { Waits } from '../keyspace/waits.ts';
 import { growBuffer } from '../protocol/buffer-sink.ts';
 import type { ReplySink } from '../protocol/reply-writer.ts';
 import { Request } from '../protocol/request.ts';
@@ -186,13 +188,26 @@ export class Waiters implements KeyWaits {
     let spans = false;
     for (let i = 1; i < waits.length; i++) spans ||= call.keyspaceOf(waits[i]!.key) !== call.keyspaceOf(waits[0]!.key);
     for (let rank = 0; rank < waits.length; rank++) {
-      const { key, type, words, target, wantsAnyChange = false } = waits[rank]!;
+      const { key, type, words, target, kind, wantsAnyChange = false } = waits[rank]!;
       const keyspace = call.keyspaceOf(key);
       keyspace.waits.add(call.db, keyspace.hashOf(call.bytes, call.offset(key), call.length(key)), key, {
         client: call.connection, claim: this.#claim, run: this.#run, context: this.#context, type, anyChange: wantsAnyChange,
         target: target === undefined ? -1 : call.slotOf(target), rank, spans, id: call.id, words, from: call,
+        kind: kind && this.#kindOf(keyspace, kind),
       });
     }
+  }
+
+  #kindOf(keyspace: Keyspace, { name, variant, keepsOrder }: WaitKind): NewKind | undefined {
+    const call = this.#call;
+    if (!(variant >= 0 && (variant + 1) * flagsOf.length <= 2 ** 32)) return undefined;
+    const isArgument = typeof name === 'number';
+    const bytes = isArgument ? call.bytes : name;
+    const offset = isArgument ? call.offset(name) : 0;
+    const length = isArgument ? call.length(name) : name.length;
+    // The factor is odd, so no two commands or variants with one name have the same hash.
+    const hash = keyspace.hashOf(bytes, offset, length) ^ Math.imul(variant * flagsOf.length + call.id, 0x9e37_79b1);
+    return { bytes, offset, length, hash, keepsOrder: keepsOrder === true };
   }
 
   #serveLine(keyspace: Keyspace, line: number): void {
@@ -207,13 +222,18 @@ export class Waiters implements KeyWaits {
         continue;
       }
       if (type === noType && !waits.wantsAnyChange(line)) return;
-      if (!accepts(waits, wait, type)) continue;
+      if (!accepts(waits, wait, type)) {
+        next = waits.nextOfOtherKind(wait);
+        continue;
+      }
       if (!this.#isHeld(waits.word(wait, WaitWord.target))) return this.#callDoor(waits, wait);
       const client = waits.word(wait, WaitWord.client);
       const hasOtherLines = findReady(this.#call.heldKeyspaces()) !== undefined;
       if (hasOtherLines) this.#loadFirstOf(this.#readyWaitsLike({ keyspace, wait }));
       else this.#load(keyspace, wait, slot);
-      if (!this.#isServed(waits, wait)) continue;
+      const state = this.#execute(waits, wait);
+      if (state === State.waits) next = waits.nextOfOtherKind(wait);
+      if (state !== State.claimed) continue;
       for (const held of this.#call.heldKeyspaces()) held.waits.release(client);
       if (this.lockedKeyspaces.length > 0) this.#releaseEverywhere(client);
       type = typeWaitedFor(keyspace, line, slot);
@@ -282,8 +302,8 @@ export class Waiters implements KeyWaits {
     Object.assign(request, { argc, args, bytes });
   }
 
-  /** Executes the request for the client of a wait; false if it goes on waiting. */
-  #isServed(waits: Waits, wait: number): boolean {
+  /** Executes the request for the client of a wait. Returns the State in which that has ended. */
+  #execute(waits: Waits, wait: number): number {
     const call = this.#call;
     const context = waits.word(wait, WaitWord.context);
     const { db, connection, noTouch } = call;
@@ -298,8 +318,8 @@ export class Waiters implements KeyWaits {
     this.#executeApart(contextResp(context));
     // An error that comes before the claim answers the client, too.
     if (this.isServing) this.claim();
-    const isServed = this.#state === State.claimed;
-    if (isServed) {
+    const state = this.#state;
+    if (state === State.claimed) {
       this.#control.servingNs[call.connection] = Math.max(0, Math.min(2 ** 31 - 1, (this.#clock.now() - fromMs) * 1e6));
       const length = (contextFlags(context) & RequestFlag.silent) === 0 ? this.#used - start : 0;
       this.#messages.push({ connection: call.connection, run: this.runInHand, kind: ReplyKind.served, start, length, newsBytes });
@@ -310,7 +330,7 @@ export class Waiters implements KeyWaits {
     call.db = db;
     call.connection = connection;
     call.noTouch = noTouch;
-    return isServed;
+    return state;
   }
 
   /** Executes the request, and has it write its reply behind those that are kept here. */

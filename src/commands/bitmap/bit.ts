@@ -53,6 +53,9 @@ function setBit(call: Call): void {
   const shift = 7 - position % 8;
   const old = (arena.u8[byteAt]! >>> shift) & 1;
   if (old !== bit) arena.u8[byteAt]! ^= 1 << shift;
-  if (old !== bit || at >= bytes) logVerbatim(call, 'SETBIT', KeyEvent.setbit);
+  if (old !== bit || at >= bytes) {
+    call.changes++;
+    logVerbatim(call, 'SETBIT', KeyEvent.setbit);
+  }
   call.reply.integer(old);
 }

@@ -98,6 +98,7 @@ function storeResult(call: Call, operation: BitOperation, bytes: number): void {
   combineBits(operation, sources, arena.u8, start, bytes);
   keyspace.install(call.db, call.slotOf(2), call.peek(2), fresh);
   call.touch(keyspace, fresh);
+  call.changes++;
   logSet(call, 2, stringUnder(call, 2, fresh).of(arena.u8, start, bytes, StringEncoding.raw));
   call.reply.integer(bytes);
 }

@@ -156,7 +156,10 @@ function writeAll(call: Call, steps: FieldSteps, bytesNeeded: number): void {
   for (let i = 0; i < steps.count; i++) {
     if (perform(call, arena.u8, start, bytes, steps.at(i))) isChanged = true;
   }
-  if (isChanged) logVerbatim(call, 'BITFIELD', KeyEvent.setbit);
+  if (isChanged) {
+    call.changes++;
+    logVerbatim(call, 'BITFIELD', KeyEvent.setbit);
+  }
 }
 
 /** Carries out one step on the string of `bytes` bytes at `start`, and answers. True if the string has changed. */

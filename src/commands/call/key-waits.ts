@@ -31,6 +31,17 @@ export interface KeyWait {
   readonly target?: number;
   /** Whether the client has to know if there is no such key any more. */
   readonly wantsAnyChange?: true;
+  readonly kind?: WaitKind | undefined;
+}
+
+/** Says on what it depends whether a key can serve a command. If it cannot serve one, no others of its kind are tried. */
+export interface WaitKind {
+  /** An argument by its place, or bytes. */
+  readonly name: number | Uint8Array;
+  /** Tells apart waits of one command with the same name. With one of many millions, the wait has no kind. */
+  readonly variant: number;
+  /** Whether the command competes with those of other kinds, and so must not pass them. */
+  readonly keepsOrder?: true;
 }
 
 /** The waits of calls whose client never waits. */

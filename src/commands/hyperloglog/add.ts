@@ -28,7 +28,10 @@ export const pfadd = shardRow('pfadd', {
     const isDense = entry !== 0 && encodingAt(keyspace.arena.u8, valueOffset(keyspace.arena, entry)) === Encoding.dense;
     const outcome = isDense ? addToDense(call, keyspace, entry) : addToDraft(call, entry);
     if (outcome === Outcome.corrupt) return call.fail(errors.corruptHyperLogLog);
-    if (outcome === Outcome.changed) logVerbatim(call, 'PFADD', KeyEvent.pfadd);
+    if (outcome === Outcome.changed) {
+      call.changes++;
+      logVerbatim(call, 'PFADD', KeyEvent.pfadd);
+    }
     call.reply.integer(outcome === Outcome.changed ? 1 : 0);
   },
 });

@@ -50,6 +50,7 @@ function countOne(call: Call): void {
     if (!keepsEstimate) return replyInt64Words(call.reply, count);
     changeMark.isSet = true;
     setCountAt(arena.u8, offset, count.hi, count.lo);
+    call.changes++;
     logVerbatim(call, 'PFCOUNT', KeyEvent.unnamed);
   } else {
     count.setWords(countWordAt(arena.u8, offset, 1), countWordAt(arena.u8, offset, 0));

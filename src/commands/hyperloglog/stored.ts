@@ -49,5 +49,6 @@ export function storeDraft(call: Call, i: number, entry: number): void {
 
 /** The draft that has been stored, as an effect. */
 export function logDraft(call: Call, i: number, event: KeyEvent): void {
+  call.changes++;
   logSet(call, i, stringUnder(call, i, 0).of(draft.bytes, 0, draft.length, StringEncoding.raw, 'keep'), event);
 }

@@ -11,6 +11,7 @@ import { beginEffect, noteChange } from '../log-change.ts';
 import type { Call } from '../call/call.ts';
 import { Extent } from '../call/extent-kinds.ts';
 import { wrongTypeEntry } from '../call/collection.ts';
+import type { WaitKind } from '../call/key-waits.ts';
 import { readTimeout } from '../call/timeout.ts';
 import { oneKey } from '../table/key-specs.ts';
 import { CopiedElements } from './copied-elements.ts';
@@ -161,7 +162,10 @@ function moveSeveral(call: Call, move: Move, { count, isExact, isOneByOne }: Amo
   const source = findList(call, 1);
   if (source === wrongTypeEntry) return;
   const length = source === 0 ? 0 : call.keyspaceOf(1).lists.length(source);
-  if (length === 0 || (isExact && length < count)) return mayWaitForSource(call, move) ? undefined : call.reply.nilArray();
+  if (length === 0 || (isExact && length < count)) {
+    const kind = isExact ? { name: 0, variant: count, keepsOrder: true as const } : undefined;
+    return mayWaitForSource(call, move, kind) ? undefined : call.reply.nilArray();
+  }
   const target = findList(call, 2);
   if (target === wrongTypeEntry || !isWanted(call, move)) return;
   copyEnd(call, source, move.fromLeft, Math.min(count, length));
@@ -175,10 +179,10 @@ function moveSeveral(call: Call, move: Move, { count, isExact, isOneByOne }: Amo
 }
 
 /** Makes the client wait for elements. Returns false if it does not wait. */
-function mayWaitForSource(call: Call, { timeoutAt }: Move): boolean {
+function mayWaitForSource(call: Call, { timeoutAt }: Move, kind?: WaitKind): boolean {
   if (timeoutAt === 0) return false;
   const words = Array.from({ length: call.argc }, (_, i) => i);
-  return call.host.waits.begin(readTimeout(call, timeoutAt)!, [{ key: 1, type: ValueType.list, words, target: 2 }]);
+  return call.host.waits.begin(readTimeout(call, timeoutAt)!, [{ key: 1, type: ValueType.list, words, target: 2, kind }]);
 }
 
 /** Whether there still is somebody for whom elements are moved. */

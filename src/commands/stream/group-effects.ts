@@ -5,7 +5,7 @@
  */
 import { KeyEvent } from '../../effects/key-events.ts';
 import { consumerSeen } from '../../keyspace/streams/consumer-times.ts';
-import { GroupWord, PendingWord, readLong, readLong64 } from '../../keyspace/streams/group-records.ts';
+import { ConsumerWord, GroupWord, PendingWord, readLong, readLong64 } from '../../keyspace/streams/group-records.ts';
 import type { StreamCursor } from '../../keyspace/streams/stream-cursor.ts';
 import { ID_TEXT_BYTES, StreamId } from '../../structures/stream-id.ts';
 import type { Call } from '../call/call.ts';
@@ -92,8 +92,14 @@ export function meetConsumer(call: Call, names: GroupNames, group: number): numb
 
 /** Notes that a consumer has asked for entries and got none, for which it is created too. */
 export function noteAsked(call: Call, names: GroupNames, group: number): void {
-  const consumer = meetConsumer(call, names, group);
-  if (consumerSeen(call.keyspaceOf(names.keyAt).arena, consumer, call.nowMs)) logSeen(call, names);
+  noteSeen(call, names, meetConsumer(call, names, group));
+}
+
+/** As in Redis, the time at which a consumer was seen is no change. It leaves an effect only for a new consumer. */
+export function noteSeen(call: Call, names: GroupNames, consumer: number): void {
+  const { arena } = call.keyspaceOf(names.keyAt);
+  const isNew = readLong(arena.i32, consumer * 2 + ConsumerWord.seenAt) === 0;
+  if (consumerSeen(arena, consumer, call.nowMs) && isNew) logSeen(call, names);
 }
 
 function logConsumerCreated(call: Call, names: GroupNames): void {

@@ -2,7 +2,7 @@
 import { KeyEvent } from '../../effects/key-events.ts';
 import { ValueType } from '../../keyspace/entry.ts';
 import { lengthOf } from '../../keyspace/streams/stream-head.ts';
-import { type Fate, type References, removeEntry } from '../../keyspace/streams/stream-references.ts';
+import { dropped, type Fate, type References, removeEntry } from '../../keyspace/streams/stream-references.ts';
 import { StreamId } from '../../structures/stream-id.ts';
 import { logVerbatim } from '../log-change.ts';
 import type { Call } from '../call/call.ts';
@@ -33,10 +33,11 @@ export const xdelex = shardRow('xdelex', {
     const head = streams.headOf(entry);
     const before = lengthOf(streams.arena, head);
     found.head = head;
+    dropped.count = 0;
     removeEach(call, ids, references, remove);
     const isShorter = lengthOf(streams.arena, head) < before;
     // References may have been dropped of entries that are long gone.
-    if (isShorter || references === 'drop') note(call, 'XDELEX', isShorter);
+    if (isShorter || dropped.count > 0) note(call, 'XDELEX', isShorter);
   },
 });
 

@@ -62,9 +62,11 @@ export const xread = shardRow('xread', {
 /** Makes the client wait for entries behind the ids, as they are now. Returns false if it does not wait. */
 function mayWait(call: Call, { options, after }: StreamRead): boolean {
   if (!options.blocks) return false;
-  return call.host.waits.begin(options.blockMs, Array.from({ length: options.keyCount }, (_, i) => (
-    { key: options.keysAt + i, type: ValueType.stream, words: options.wordsAbout(i, idText(after[i]!)) }
-  )));
+  return call.host.waits.begin(options.blockMs, Array.from({ length: options.keyCount }, (_, i) => {
+    const id = idText(after[i]!);
+    const words = options.wordsAbout(i, id);
+    return { key: options.keysAt + i, type: ValueType.stream, words, kind: { name: id, variant: 0 } };
+  }));
 }
 
 function idText(id: StreamId): Uint8Array {

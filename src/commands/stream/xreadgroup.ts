@@ -11,7 +11,7 @@ import { StreamId } from '../../structures/stream-id.ts';
 import { TreeCursor } from '../../structures/tree-cursor.ts';
 import type { Call } from '../call/call.ts';
 import type { KeyWait } from '../call/key-waits.ts';
-import { logClaimed, logDelivered, logGroupId, logSeen, meetConsumer, noteAsked } from './group-effects.ts';
+import { logClaimed, logDelivered, logGroupId, logSeen, meetConsumer, noteAsked, noteSeen } from './group-effects.ts';
 import { claimForReading, findClaimable, pendingReplyBytes, replyNeverDelivered } from './read-claim.ts';
 import { findGroup, findGroupForWrite, FoundGroup } from './group-lookup.ts';
 import { mayBlock, ReadOptions } from './read-options.ts';
@@ -111,10 +111,11 @@ function mayWait(call: Call, read: GroupRead): boolean {
   const { options } = read;
   if (!options.blocks) return false;
   const waits: KeyWait[] = [];
+  const kind = { name: options.groupAt, variant: Number.isNaN(options.minIdleMs) ? 0 : 1 + options.minIdleMs };
   // A client that waits already keeps its place in the line.
   for (let i = 0; i < options.keyCount && !call.host.waits.isServing; i++) {
     const words = options.wordsAbout(i, newEntries);
-    waits.push({ key: options.keysAt + i, type: ValueType.stream, words, wantsAnyChange: true });
+    waits.push({ key: options.keysAt + i, type: ValueType.stream, words, wantsAnyChange: true, kind });
   }
   return call.host.waits.begin(options.blockMs, waits);
 }
@@ -168,16 +169,12 @@ function isServed(call: Call, read: GroupRead, i: number): boolean {
   return hasNew;
 }
 
-function noteSeen(call: Call, read: GroupRead, consumer: number): void {
-  if (consumerSeen(call.keyspaceOf(read.names.keyAt).arena, consumer, call.nowMs)) logSeen(call, read.names);
-}
-
 function serve(call: Call, read: GroupRead, i: number): void {
   const consumer = meetConsumer(call, read.names, read.found.group);
   if (call.reply.resp === 2) call.reply.array(2);
   call.reply.bulk(call.bytes, call.offset(read.names.keyAt), call.length(read.names.keyAt));
-  call.changes++;
   if (read.after[i]!.isMax) {
+    call.changes++;
     serveNew(call, read, consumer);
   } else {
     read.start.copy(read.after[i]!);
@@ -230,7 +227,7 @@ function deliverNew(call: Call, read: GroupRead, consumer: number, count: number
     if (left > 1) cursor.next();
   }
   if (read.options.noAck) {
-    noteSeen(call, read, consumer);
+    if (consumerSeen(arena, consumer, call.nowMs)) logSeen(call, read.names);
   } else {
     consumerSeen(arena, consumer, call.nowMs);
     markActive(arena, consumer, call.nowMs);
@@ -261,6 +258,7 @@ function servePending(call: Call, read: GroupRead, consumer: number): void {
   read.isFirst = false;
   streams.groups.seekPendingOf(consumer, read.start, cursor);
   call.reply.array(count);
+  let hasDelivered = false;
   for (let left = count; left > 0; left--, cursor.next()) {
     id.load(arena.i32, cursor.ref * 2);
     if (streams.readCursor.seek(read.found.head, id) && streams.readCursor.entry.id.compare(id) === 0) {
@@ -270,13 +268,15 @@ function servePending(call: Call, read: GroupRead, consumer: number): void {
       consumerSeen(arena, consumer, call.nowMs);
       markActive(arena, consumer, call.nowMs);
       logClaimed(call, read.names, read.found.group, cursor.ref);
+      hasDelivered = true;
     } else {
       call.reply.array(2);
       replyId(call.reply, id);
       call.reply.nilArray();
     }
   }
-  noteSeen(call, read, consumer);
+  noteSeen(call, read.names, consumer);
+  if (hasDelivered) call.changes++;
 }
 
 function admitPending(call: Call, read: GroupRead, cursor: TreeCursor, available: number): number {

@@ -1,5 +1,6 @@
 /** TS.READ, which returns the samples from a time on, and may wait for them. */
 import type { Call } from '../../commands/call/call.ts';
+import type { KeyWait } from '../../commands/call/key-waits.ts';
 import { integerAt, isWord, rejectArity, seriesAt } from './arguments.ts';
 import * as errors from './errors.ts';
 import { reject } from './errors.ts';
@@ -24,8 +25,11 @@ export function readOn(call: Call): void {
   const from = isRelative && series !== undefined && series.chunkCount > 0 ? series.lastTime + Number(isWord(call, 2, '$')) : given;
   // A key that goes ends the wait.
   if (scan(series, from, minCount) < minCount && !(series === undefined && waits.isServing)) {
-    const words = Array.from({ length: call.argc }, (_, i) => (i === 2 ? Buffer.from(String(from)) : i));
-    if (!waits.begin(blockMs!, [{ key: 1, type: seriesType, words, ...(series && { wantsAnyChange: true }) }], from)) reject(errors.mayNotBlock);
+    const cursor = Buffer.from(String(from));
+    const words = Array.from({ length: call.argc }, (_, i) => (i === 2 ? cursor : i));
+    const kind = { name: cursor, variant: minCount * 2 + Number(series !== undefined) };
+    const wait: KeyWait = { key: 1, type: seriesType, words, kind, ...(series && { wantsAnyChange: true }) };
+    if (!waits.begin(blockMs!, [wait], from)) reject(errors.mayNotBlock);
   } else if (blockMs === undefined || waits.claim()) {
     const deferred = reply.arrayDeferred();
     reply.closeArray(deferred, scan(series, from, maxCount, rowWriter(reply)));

@@ -10,7 +10,7 @@ import type { Streams } from './streams.ts';
 export type References = 'keep' | 'drop' | 'acked';
 
 /** Whether some group has not read the entry, or has it pending. */
-export function isReferenced({ groups, arena, groupWalk: cursor }: Streams, head: number, id: StreamId): boolean {
+function isReferenced({ groups, arena, groupWalk: cursor }: Streams, head: number, id: StreamId): boolean {
   for (let on = groups.first(head, cursor); on; on = cursor.next()) {
     if (id.compareAt(arena.i32, cursor.ref * 2 + GroupWord.lastId) > 0) return true;
     if (groups.findPending(cursor.ref, id) !== 0) return true;
@@ -18,16 +18,17 @@ export function isReferenced({ groups, arena, groupWalk: cursor }: Streams, head
   return false;
 }
 
-/** Lets the entry be pending for no group. Returns whether it was for any. */
-export function dropReferences({ groups, groupWalk: cursor }: Streams, head: number, id: StreamId): boolean {
-  let isChanged = false;
+/** Counts the pending entries that removals have dropped. */
+export const dropped = { count: 0 };
+
+/** Lets the entry be pending for no group. */
+function dropReferences({ groups, groupWalk: cursor }: Streams, head: number, id: StreamId): void {
   for (let on = groups.first(head, cursor); on; on = cursor.next()) {
     const pending = groups.findPending(cursor.ref, id);
     if (pending === 0) continue;
     groups.removePending(cursor.ref, pending);
-    isChanged = true;
+    dropped.count++;
   }
-  return isChanged;
 }
 
 /** What became of an entry that was to go: it is gone (1), it is still needed (2), or there is none (-1). */

@@ -4,7 +4,7 @@
  */
 import { StreamId } from '../../structures/stream-id.ts';
 import { HeadWord, lengthOf } from './stream-head.ts';
-import { dropReferences, isReferenced, type References } from './stream-references.ts';
+import type { References } from './stream-references.ts';
 import type { Streams } from './streams.ts';
 
 /** Tells which entries are to go: those beyond a length, or below an id. */
@@ -32,6 +32,7 @@ export function assureRoomToTrim(streams: Streams, head: number, { references }:
 export function trimStream(streams: Streams, head: number, trimming: Trimming): number {
   let removed = 0;
   let node = streams.firstNode(head);
+  streams.sweep.begin(head);
   while (node !== 0) {
     if (trimming.by === 'length' && lengthOf(streams.arena, head) <= trimming.maxLength) break;
     const count = streams.nodes.liveCount(node);
@@ -39,12 +40,14 @@ export function trimStream(streams: Streams, head: number, trimming: Trimming): 
     const isWhole = goesWhole(streams, head, node, count, trimming);
     if (!isWhole && trimming.isApproximate && trimming.references === 'keep') break;
     if (isWhole && trimming.isApproximate) noteKept(streams, node, trimming);
+    const areRestUnread = trimming.references === 'acked' && isLastUnread(streams, node);
     const next = trimming.references === 'acked' ? streams.nodeAfter(head, node) : 0;
     if (isWhole && mayGoWhole(streams, head, node, trimming)) removed += removeNode(streams, head, node, count);
     else removed += trimNode(streams, head, node, trimming);
-    if (!isWhole) break;
+    if (!isWhole || areRestUnread) break;
     node = trimming.references === 'acked' ? next : streams.firstNode(head);
   }
+  streams.sweep.end();
   if (removed > 0) streams.settleFirstId(head);
   return removed;
 }
@@ -55,6 +58,11 @@ function goesWhole(streams: Streams, head: number, node: number, count: number, 
   if (trimming.by === 'length') return lengthOf(streams.arena, head) - count >= trimming.maxLength;
   streams.lastIdOf(node, edge);
   return edge.compare(trimming.minId) < 0;
+}
+
+function isLastUnread(streams: Streams, node: number): boolean {
+  streams.lastIdOf(node, edge);
+  return streams.sweep.isUnread(edge);
 }
 
 function noteKept(streams: Streams, node: number, { firstKept }: Trimming): void {
@@ -69,8 +77,8 @@ function mayGoWhole(streams: Streams, head: number, node: number, { references }
   streams.nodes.open(node, entry);
   for (let position = entry.firstPosition; entry.read(position); position = entry.nextPosition()) {
     if (entry.isDeleted) continue;
-    if (references === 'drop') dropReferences(streams, head, entry.id);
-    else if (isReferenced(streams, head, entry.id)) return false;
+    if (references === 'drop') streams.sweep.drop(entry.id);
+    else if (streams.sweep.isReferenced(entry.id)) return false;
   }
   return true;
 }
@@ -96,8 +104,8 @@ function trimNode(streams: Streams, head: number, node: number, trimming: Trimmi
   for (let position = entry.firstPosition; entry.read(position); position = entry.nextPosition()) {
     if (by === 'length' ? streams.arena.i32[lengthAt]! <= maxLength : entry.id.compare(minId) >= 0) break;
     if (entry.isDeleted) continue;
-    if (asks && references === 'acked' && isReferenced(streams, head, entry.id)) continue;
-    if (asks && references === 'drop') dropReferences(streams, head, entry.id);
+    if (asks && references === 'acked' && streams.sweep.isReferenced(entry.id)) continue;
+    if (asks && references === 'drop') streams.sweep.drop(entry.id);
     if (references === 'acked') streams.noteDeleted(head, entry.id);
     streams.nodes.markDeleted(node, position);
     streams.arena.i32[lengthAt]! -= 1;

@@ -22,6 +22,7 @@ import { type NodeHost, packsAgain } from '../node-packing.ts';
 import type { ValueKind } from '../value-kind.ts';
 import type { ValueLimits } from '../value-limits.ts';
 import { countAdded, createHead, HeadWord, lengthOf } from './stream-head.ts';
+import { ReferenceSweep } from './reference-sweep.ts';
 import { StreamCursor } from './stream-cursor.ts';
 import { Producers } from './producers.ts';
 import { RadixNodes } from './radix-nodes.ts';
@@ -45,6 +46,7 @@ export class Streams implements ValueKind {
   readonly groupWalk: TreeCursor;
   readonly consumerWalk: TreeCursor;
   readonly pendingWalk: TreeCursor;
+  readonly sweep: ReferenceSweep = new ReferenceSweep(this);
   /** The entry that a trimming looks at; no method uses it. */
   readonly trimmedEntry: StreamEntry;
   readonly #cursor: StreamCursor;

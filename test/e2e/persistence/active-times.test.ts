@@ -43,13 +43,13 @@ beforeAll(async () => {
 test('through DUMP, an RDB file and a rewritten AOF', async () => {
   const [, never, seen, active] = wanted.map((text) => Number(text.split(',')[1]));
   expect([never, seen! - active!]).toEqual([-1, 3000]);
-  await client.call('RESTORE', 'copy', 0, await payloadOf('s'));
-  expect(await timesAt(client, 'copy')).toEqual(wanted);
-  expect([await client.call('DEBUG', 'LOADAOF'), await timesAt(client, 'copy')]).toEqual(['OK', wanted]);
   expect([await client.call('DEBUG', 'RELOAD'), await timesAt(client)]).toEqual(['OK', wanted]);
   await client.call('BGREWRITEAOF');
   await infoHas(client, /aof_rewrite_in_progress:0\s+aof_rewrite_scheduled:0/);
   expect([await client.call('DEBUG', 'LOADAOF'), await timesAt(client)]).toEqual(['OK', wanted]);
+  await client.call('RESTORE', 'copy', 0, await payloadOf('s'));
+  expect(await timesAt(client, 'copy')).toEqual(wanted);
+  expect([await client.call('DEBUG', 'LOADAOF'), await timesAt(client, 'copy')]).toEqual(['OK', wanted]);
   expect(server.log).not.toContain('contradicts itself');
 });
 

@@ -15,6 +15,8 @@ import { Random } from '../../../src/base/random.ts';
 import { Control, Setting } from '../../../src/channel/control.ts';
 import { ShardStats } from '../../../src/channel/shard-stats.ts';
 import { Call } from '../../../src/commands/call/call.ts';
+import { changeCountOf } from '../../../src/commands/call/change-count.ts';
+import { changeMark } from '../../../src/keyspace/change-mark.ts';
 import { noKeyWaits } from '../../../src/commands/call/key-waits.ts';
 import { tasksAtOnce } from '../../../src/commands/call/long-tasks.ts';
 import type { ShardCommand } from '../../../src/commands/table/command.ts';
@@ -86,6 +88,8 @@ export class CommandBench {
   readonly control: Control;
   readonly stats = ShardStats.create(rows.length);
   readonly reply: ReplyWriter;
+  /** What the last command counts as towards save points. */
+  changeCount = 0;
   readonly #sink = new BufferSink();
   readonly #effects = new RecordedEffects();
   readonly #calls: readonly Call[];
@@ -215,6 +219,7 @@ export class CommandBench {
   #execute(words: readonly Buffer[]): void {
     const bytes = Buffer.concat([Buffer.alloc(leadBytes, 0xfe), ...words]);
     const args = argumentIndex(words);
+    this.changeCount = 0;
     const argc = words.length;
     const id = this.#lookup(bytes, args, argc);
     const arity = arityOf[id]!;
@@ -238,7 +243,9 @@ export class CommandBench {
     call.hold(participants, 0, participants.length);
     call.point(id, argc, slot, args, bytes);
     try {
+      changeMark.isSet = false;
       row.execute(call);
+      this.changeCount = changeCountOf(call);
     } catch (error) {
       if (!(error instanceof ArenaFullError)) throw error;
       this.#sink.clear();

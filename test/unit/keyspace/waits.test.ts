@@ -2,7 +2,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
-import { Waits, WaitWord } from '../../../src/keyspace/waits.ts';
+import { WaitWord } from '../../../src/keyspace/wait-records.ts';
+import { Waits } from '../../../src/keyspace/waits.ts';
 import { Arena, ArenaFullError } from '../../../src/memory/arena.ts';
 import { roundsOf } from '../../support/long-run.ts';
 import { seed } from '../base/seed.ts';
@@ -16,11 +17,12 @@ class Bench {
     this.waits = new Waits(this.arena);
   }
 
-  add(client: number, key: string, { db = 0, words = ['blpop', key, '0'], anyChange = false, claim = 1 } = {}): void {
+  add(client: number, key: string, { db = 0, words = ['blpop', key, '0'], anyChange = false, claim = 1, kind = '', keepsOrder = false } = {}): void {
     // The key is the only argument that is taken from where it lies.
     const from = { bytes: Buffer.from(`>${key}`), offset: () => 1, length: () => key.length };
     this.waits.add(db, hashOf(key), 7, {
       client, claim, run: client * 10, context: 5, type: 1, target: -1, anyChange, rank: 0, spans: false, id: 3, words: words.map((word) => (word === key ? 7 : Buffer.from(word))), from,
+      kind: kind === '' ? undefined : { bytes: Buffer.from(kind), offset: 0, length: kind.length, hash: 7, keepsOrder },
     });
   }
 
@@ -165,4 +167,43 @@ test('when memory runs out, those who stand in line stay', () => {
   expect(bench.clients('a')).toEqual(Array.from({ length: added }, (_, i) => i));
   expect(bench.waits.count).toBe(added);
   bench.arena.check();
+});
+
+describe('kinds of waits', () => {
+  /** Returns the first client of each stretch that is skipped as one. */
+  function firstsOf({ waits }: Bench, line: number): number[] {
+    const firsts: number[] = [];
+    for (let wait = waits.first(line); wait !== 0; wait = waits.nextOfOtherKind(wait)) firsts.push(waits.word(wait, WaitWord.client));
+    return firsts;
+  }
+
+  test('stand together in the order in which they came, and leave no memory behind', () => {
+    const bench = new Bench();
+    const random = new Random(seed);
+    const { usedBytes } = bench.arena;
+    const model = new Map<string, number[]>();
+    for (let step = 0; step < 600; step++) {
+      const client = 1 + random.below(40);
+      const kind = `group${client % 5}`;
+      const clients = model.get(kind) ?? [];
+      if (clients.includes(client)) bench.waits.release(client);
+      else bench.add(client, 'k', { kind });
+      model.set(kind, clients.includes(client) ? clients.filter((other) => other !== client) : [...clients, client]);
+      if (model.get(kind)!.length === 0) model.delete(kind);
+      bench.waits.markAllReady();
+      expect(bench.takeReady()).toEqual(['k']);
+      expect(bench.clients('k')).toEqual([...model.values()].flat());
+      expect(model.size === 0 ? [] : firstsOf(bench, bench.line('k'))).toEqual([...model.values()].map(([first]) => first));
+    }
+    for (const client of [...model.values()].flat()) bench.waits.release(client);
+    bench.takeReady();
+    expect(bench.arena.usedBytes).toBe(usedBytes);
+  });
+
+  test('that compete pass nobody, and a key that is named twice is waited for once', () => {
+    const bench = new Bench();
+    for (const [client, kind] of ['a', 'a', '', 'a'].entries()) bench.add(client, 'k', { kind, keepsOrder: true });
+    bench.add(3, 'k', { kind: 'b' });
+    expect([bench.clients('k'), firstsOf(bench, bench.line('k'))]).toEqual([[0, 1, 2, 3], [0, 2, 3]]);
+  });
 });

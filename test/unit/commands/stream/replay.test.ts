@@ -1,12 +1,14 @@
 /**
  * Random commands about streams: what they leave as effects, replayed on an empty keyspace, makes the same
- * values to the byte, and nothing leaks.
+ * values to the byte, and nothing leaks. Only the times at which consumers have asked in vain may differ.
  */
 import { expect, test } from 'vitest';
 import { Random } from '../../../../src/base/random.ts';
 import { typeOf, ValueType } from '../../../../src/keyspace/entry.ts';
 import type { Keyspace } from '../../../../src/keyspace/keyspace.ts';
+import { ConsumerWord, readLong, writeLong } from '../../../../src/keyspace/streams/group-records.ts';
 import { dumpValue } from '../../../../src/persistence/rdb/value-codec.ts';
+import { TreeCursor } from '../../../../src/structures/tree-cursor.ts';
 import { roundsOf } from '../../../support/long-run.ts';
 import { stream } from '../../../generator/grammar-stream.ts';
 import { type Grammar, randomCommand } from '../../../generator/grammar.ts';
@@ -27,7 +29,16 @@ function grammarOf(productions: readonly Production[]): Grammar {
 }
 
 function dumpOf(keyspace: Keyspace, entry: number): string {
-  return typeOf(keyspace.arena, entry) === ValueType.stream ? dumpValue(keyspace, entry).toString('latin1') : '';
+  const { arena, streams } = keyspace;
+  if (typeOf(arena, entry) !== ValueType.stream) return '';
+  const [group, consumer] = [new TreeCursor(arena), new TreeCursor(arena)];
+  for (let on = streams.groups.first(streams.headOf(entry), group); on; on = group.next()) {
+    for (let has = streams.groups.firstConsumer(group.ref, consumer); has; has = consumer.next()) {
+      const seenAt = consumer.ref * 2 + ConsumerWord.seenAt;
+      writeLong(arena.i32, seenAt, Math.sign(readLong(arena.i32, seenAt)));
+    }
+  }
+  return dumpValue(keyspace, entry).toString('latin1');
 }
 
 function someCommands(pick: Pick, grammar: Grammar): (readonly string[])[] {
