@@ -84,6 +84,12 @@ export function partsOf(values: Values): Readonly<Record<string, (report: Report
         const { measureGrowth } = await import('./growth.ts');
         await measureGrowth(tessera(Number(values.shards ?? 4), 1), effort(3), size(2000, values.keys), report);
       },
+      'first-minute': async (report: Report) => {
+        const { measureFirstMinute } = await import('./first-minute.ts');
+        await measureFirstMinute(withRedis(tesseraFor(Number(values.cores ?? 16))), {
+          rounds: rounds(3), hurry, jobsPerSecond: Number(values.rate ?? 200), queuesFrom: values['queues-from'] ?? '.',
+        }, report);
+      },
       fleet: async (report: Report) => {
         const ours = tesseraFor(Number(values.cores ?? 2));
         if (values.only !== 'migration') {

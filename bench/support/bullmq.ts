@@ -42,6 +42,36 @@ export async function openQueue(folder: string, port: number): Promise<WorkedQue
   };
 }
 
+/** Queues with a worker each. */
+export interface SteadyQueues {
+  /** Adds job `number`. Some are delayed, have a priority, or fail once. */
+  add(number: number): Promise<unknown>;
+  /** Resolves with the number of jobs that were completed. */
+  close(): Promise<number>;
+}
+
+export async function openSteadyQueues(folder: string, port: number, count: number): Promise<SteadyQueues> {
+  const { Queue, Worker } = load(folder, 'bullmq') as typeof import('bullmq');
+  const connection = { host: '127.0.0.1', port, maxRetriesPerRequest: null };
+  let doneCount = 0;
+  const work = ({ data, attemptsMade }: { data: { fails: boolean }; attemptsMade: number }): Promise<number> =>
+    (data.fails && attemptsMade === 0 ? Promise.reject(new Error('a first attempt')) : Promise.resolve(++doneCount));
+  const queues = Array.from({ length: count }, () => new Queue(`queue${queueCount++}`, { connection }));
+  await Promise.all(queues.map((queue) => queue.waitUntilReady()));
+  const workers = queues.map(({ name }) => new Worker(name, work, { connection, concurrency: 10 }));
+  await Promise.all(workers.map((worker) => worker.waitUntilReady()));
+  return {
+    add: (number) => queues[number % count]!.add('mail', { fails: number % 50 === 1, text: 'v'.repeat(220) }, {
+      attempts: 2, backoff: 20, removeOnComplete: 100, delay: number % 11 === 0 ? 100 : 0, priority: number % 7 === 0 ? 2 : 0,
+    }),
+    close: async () => {
+      const completedCount = doneCount;
+      await Promise.all([...workers, ...queues].map((client) => client.close()));
+      return completedCount;
+    },
+  };
+}
+
 /** Returns the arguments of the EVALs with which BullMQ adds, takes and completes one job. */
 export async function callsOfOneJob(folder: string, port: number, prefix: string): Promise<Buffer[][]> {
   const { Queue, Worker } = load(folder, 'bullmq') as typeof import('bullmq');
