@@ -47,7 +47,9 @@ export async function measureFirstMinute(
       grouped(median(all.map((run) => run[i]!.longestMs))),
     ]),
   ]);
-  report.section(`${effort.jobsPerSecond} jobs a second in ${queueCount} queues, from ${idleSeconds} s after the start`);
+  report.section(
+    `${effort.jobsPerSecond} jobs a second in ${queueCount} queues, from ${idleSeconds} s after the start`,
+  );
   report.table(['seconds', ...contestants.flatMap(({ name }) => [`${name}: µs a job`, 'longest add, ms'])], rows);
   report.remark(`CPU seconds in all: ${contestants.map(({ name }, i) => `${name} ${round(totals[i]!)}`).join('; ')}.`);
   report.figure('CPU time', round(totals[0]! / totals.at(-1)!));

@@ -1,4 +1,5 @@
 /** Decides whether threads rehearse, and for how long. */
+import { assertsAll } from '../../base/assert.ts';
 import { availableMemoryBytes, hostLimits } from '../../base/host-limits.ts';
 import type { ConfigValues } from '../../config/options.ts';
 import { Leash } from '../../lifecycle/leash.ts';
@@ -35,6 +36,6 @@ export function rehearsalLength(values: ConfigValues, isAtStart: boolean): Rehea
   if (!isAtStart) return ofFurtherDoor;
   const isMember = values.group.length > 0 || values['cluster-enabled'] || values.replicaof !== undefined;
   if (isMember) return ofMember;
-  // Our own tests keep servers idle, and have no CPU time to spare.
-  return process.env['TESSERA_SKIP_REHEARSAL'] === 'sequel' ? ofLoneServer : { ...ofLoneServer, hasSequel: true };
+  // Only our tests turn all assertions on. They keep servers idle, and have no CPU time to spare.
+  return assertsAll ? ofLoneServer : { ...ofLoneServer, hasSequel: true };
 }

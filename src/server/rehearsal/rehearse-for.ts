@@ -33,7 +33,9 @@ export async function rehearseFor(
   const sequel = idleTime && { begin: report, next: () => idleTime.next() };
   const ended = import('./rehearse.ts')
     .then(async ({ rehearse }) => report(await rehearse(model, length.passesMax, isOver, sequel)))
-    .catch((error: unknown) => logger.warning('The warm-up has failed, so the first requests will be slower', { error }));
+    .catch((error: unknown) =>
+      logger.warning('The warm-up has failed, so the first requests will be slower', { error }),
+    );
   await Promise.race([mayOpen.promise, ended]);
   return { ended };
 }

@@ -50,7 +50,12 @@ const mixLength = 400;
 /** A scratch node that has not answered in so many turns is given up. */
 const turnsMax = 100_000;
 
-export async function rehearse(model: Model, passesMax: number, isOver: () => boolean, sequel?: Sequel): Promise<Outcome> {
+export async function rehearse(
+  model: Model,
+  passesMax: number,
+  isOver: () => boolean,
+  sequel?: Sequel,
+): Promise<Outcome> {
   try {
     const rehearsal = new Rehearsal(model, isOver);
     try {

@@ -5,6 +5,9 @@ import type { Server } from '../../support/server.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
 
+const readJob = (i: number): Word[] => ['XREADGROUP', 'GROUP', 'ab'[i % 2]!, i, 'BLOCK', 0, 'STREAMS', 'jobs', '>'];
+const readEvent = (id: string): Word[] => ['XREAD', 'BLOCK', 0, 'STREAMS', 'events', id];
+
 let server: Server;
 let producer: RespClient;
 
@@ -34,8 +37,7 @@ async function block(commands: readonly Word[][]): Promise<RespClient[]> {
 
 test('an entry goes to the first consumer of each group, and the rest of them are not executed', async () => {
   for (const group of ['a', 'b']) await producer.call('XGROUP', 'CREATE', 'jobs', group, 0, 'MKSTREAM');
-  const read = (i: number): Word[] => ['XREADGROUP', 'GROUP', 'ab'[i % 2]!, i, 'BLOCK', 0, 'STREAMS', 'jobs', '>'];
-  const consumers = await block(Array.from({ length: 12 }, (_, i) => read(i)));
+  const consumers = await block(Array.from({ length: 12 }, (_, i) => readJob(i)));
   const seenTimes = async (): Promise<string[]> =>
     String(await producer.call('XINFO', 'STREAM', 'jobs', 'FULL')).match(/name,\d+,seen-time,\d+/g)!;
   const [before, changes] = [await seenTimes(), await figure('rdb_changes_since_last_save')];
@@ -50,8 +52,7 @@ test('an entry goes to the first consumer of each group, and the rest of them ar
 });
 
 test('readers that wait for a later id are skipped together, and others behind them are served', async () => {
-  const read = (id: string): Word[] => ['XREAD', 'BLOCK', 0, 'STREAMS', 'events', id];
-  const readers = await block(['9', '0', '9', '9', '0', '9'].map(read));
+  const readers = await block(['9', '0', '9', '9', '0', '9'].map(readEvent));
   const hits = await figure('keyspace_hits');
   await producer.call('XADD', 'events', '1-1', 'n', 1);
   for (const i of [1, 4]) expect(String(await readers[i]!.readReply())).toContain('1-1');

@@ -20,7 +20,10 @@ test.each([undefined, 'stream'])('random commands, mostly of %s', (family) => {
     const effects = bench.effects();
     if (effects.length > 0) changedCount++;
     if (effects.length > 0 === bench.changeCount > 0) continue;
-    wrong.set(`${command[0]!.toUpperCase()} counts ${bench.changeCount}`, `${command.join(' ')} => ${effects.join()}`.slice(0, 120));
+    wrong.set(
+      `${command[0]!.toUpperCase()} counts ${bench.changeCount}`,
+      `${command.join(' ')} => ${effects.join()}`.slice(0, 120),
+    );
   }
   expect(Object.fromEntries(wrong)).toEqual({});
   expect(changedCount).toBeGreaterThan(100);

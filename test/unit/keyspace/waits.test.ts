@@ -169,14 +169,14 @@ test('when memory runs out, those who stand in line stay', () => {
   bench.arena.check();
 });
 
-describe('kinds of waits', () => {
-  /** Returns the first client of each stretch that is skipped as one. */
-  function firstsOf({ waits }: Bench, line: number): number[] {
-    const firsts: number[] = [];
-    for (let wait = waits.first(line); wait !== 0; wait = waits.nextOfOtherKind(wait)) firsts.push(waits.word(wait, WaitWord.client));
-    return firsts;
-  }
+/** Returns the first client of each stretch that is skipped as one. */
+function firstsOf({ waits }: Bench, line: number): number[] {
+  const firsts: number[] = [];
+  for (let wait = waits.first(line); wait !== 0; wait = waits.nextOfOtherKind(wait)) firsts.push(waits.word(wait, WaitWord.client));
+  return firsts;
+}
 
+describe('kinds of waits', () => {
   test('stand together in the order in which they came, and leave no memory behind', () => {
     const bench = new Bench();
     const random = new Random(seed);

@@ -97,7 +97,7 @@ test('a member has longer to rehearse than a lone server, and servers of tests h
   const member = { rehearsal: 'yes', 'cluster-enabled': true } as const;
   expect([lengthOf({}), lengthOf({ rehearsal: 'yes' }), lengthOf(member), lengthOf(member, false)]).toEqual([
     undefined,
-    { passesMax: 1, msMax: 800, hasSequel: true },
+    { passesMax: 1, msMax: 800 },
     { passesMax: Infinity, msMax: 3000 },
     { passesMax: Infinity, msMax: 800 },
   ]);
