@@ -131,7 +131,7 @@ export class Freeing {
       if (way === Way.compress && !keyspace.candidates.needsSweep) continue;
       if (!limit.offers(keyspace, way) || !access.lock(keyspace.shard)) continue;
       this.limits.updateRules(keyspace);
-      if (way === Way.compress) sweepSmallKeys(keyspace, compressionModeOf(control));
+      if (way === Way.compress) sweepSmallKeys(keyspace, compressionModeOf(control), limit.mayEvict());
       else if (way === Way.walk) keyspace.candidates.walkOn();
       else if (limit.db === allDatabases) keyspace.unlinked.freeSome(freedBlocksPerStep);
       else keyspace.unlinked.freeSomeOf(limit.db, freedBlocksPerStep);

@@ -9,7 +9,7 @@ import type { Step } from '../base/step.ts';
 import { List } from '../keyspace/candidates.ts';
 import { listedShift } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
-import { type CompressionMode, shrinkKey } from '../persistence/compress-value.ts';
+import { type CompressionMode, mayShrink, shrinkKey } from '../persistence/compress-value.ts';
 import { AddressList } from '../structures/address-list.ts';
 import { scanEnd } from '../structures/scan-end.ts';
 import { touchRecords } from '../structures/touch-records.ts';
@@ -17,12 +17,16 @@ import { touchRecords } from '../structures/touch-records.ts';
 const positionWord = 192;
 const Position = { db: 0, slot: 1, hash: 2, end: 3 } as const;
 
-/** A step for a memory limit looks at so many keys. The next is due at once if it has saved this share of them. */
-const [sampledKeys, savedShareMin] = [256, 1 / 64];
+/** A step for a memory limit looks at so many keys. */
+const sampledKeys = 256;
+/** The next is due at once if it has saved this share of them; where a key may be evicted instead, the second. */
+const [savedShareMin, savedShareMinOfCache] = [1 / 64, 1 / 16];
+/** There it also ends after so many values, if they have saved less than so many bytes each. */
+const [triesMin, savedBytesPerTry] = [16, 32];
 /** No key counts as larger there, so that one large value does not hide the small ones around it. */
 const sampledKeyBytesMax = 256;
-/** Otherwise it is due when this share of the keys has changed, within these bounds. */
-const [changedShare, changesMin, changesMax] = [1 / 32, 8, 2048];
+/** Otherwise it is due when this share of the keys has changed, within these bounds; later after an early end. */
+const [changedShare, changesMin, changesMax, futileFactor] = [1 / 32, 8, 2048, 8];
 
 const found = new AddressList();
 
@@ -74,24 +78,29 @@ export function sweepAll(keyspace: Keyspace, mode: CompressionMode): void {
 }
 
 /** Does a step for a memory limit, which compresses short values and prefixes. Its list of candidates has the rest. */
-export function sweepSmallKeys(keyspace: Keyspace, mode: CompressionMode): void {
+export function sweepSmallKeys(keyspace: Keyspace, mode: CompressionMode, mayEvict: boolean): void {
   const { arena } = keyspace;
   const keyCount = sweptKeyCount(keyspace);
   const { usedBytes } = arena;
-  let [leftKeys, seenBytes] = [Math.min(keyCount, sampledKeys), 0];
+  let [leftKeys, seenBytes, tries] = [Math.min(keyCount, sampledKeys), 0, 0];
+  const isFutile = (): boolean => mayEvict && tries >= triesMin && usedBytes - arena.usedBytes < tries * savedBytesPerTry;
   sweepKeys(keyspace, {
     mode,
     get isOver() {
-      return leftKeys <= 0;
+      return leftKeys <= 0 || isFutile();
     },
     takes(_, entry) {
       seenBytes += Math.min(sampledKeyBytesMax, keyspace.entryBytes(entry));
-      return (arena.i32[entry * 2 + 2]! & (1 << (listedShift + List.compress))) === 0;
+      if ((arena.i32[entry * 2 + 2]! & (1 << (listedShift + List.compress))) !== 0) return false;
+      if (mayEvict && mayShrink(keyspace, entry)) tries++;
+      return true;
     },
     passed: (count) => void (leftKeys -= count),
   });
-  if (usedBytes - arena.usedBytes > seenBytes * savedShareMin) return;
-  keyspace.candidates.postponeSweep(Math.min(changesMax, Math.max(changesMin, Math.floor(keyCount * changedShare))));
+  const shareMin = mayEvict ? savedShareMinOfCache : savedShareMin;
+  if (usedBytes - arena.usedBytes > seenBytes * shareMin && !isFutile()) return;
+  const changeCount = Math.min(changesMax, Math.max(changesMin, Math.floor(keyCount * changedShare)));
+  keyspace.candidates.postponeSweep(isFutile() ? changeCount * futileFactor : changeCount);
 }
 
 function positionOf({ arena }: Keyspace): Float64Array {

@@ -298,6 +298,10 @@ export class Limit {
     return (this.#reports[shard]! & way) !== 0 && (way !== Way.move || cold!.takesMore(this.#node.clock.now()));
   }
 
+  mayEvict(): boolean {
+    return (this.#ways & Way.evict) !== 0 && !keepsKeys(this.#node);
+  }
+
   /** Whether any shard may gain by its keys that are too small for the list of candidates. */
   needsSweep(): boolean {
     const { keyspaces } = this.#node;

@@ -144,13 +144,27 @@ export class MemoryGuard {
     access.call = call;
     access.isUrgent = false;
     for (const limit of this.limits.of(allDatabases)) {
-      const goalBytes = limit.bytes - (limit.db === allDatabases ? wantedBytes : 0);
-      const end = this.#freeing.toGoal(limit, goalBytes, Way.move, Infinity);
-      isBlocked ||= end === End.blocked && limit.usedBytes > goalBytes + limit.halfMarginBytes;
+      const roomBytes = limit.db === allDatabases ? wantedBytes : 0;
+      this.#freeing.toGoal(limit, limit.shortBytes - roomBytes, Way.compress, Infinity);
+      const end = this.#freeing.toGoal(limit, limit.bytes - roomBytes, Way.move, Infinity);
+      isBlocked ||= end === End.blocked && limit.usedBytes + roomBytes > limit.bytes + limit.halfMarginBytes;
       limit.grownBytes = 0;
     }
     access.call = undefined;
     return !isBlocked;
+  }
+
+  /** Calls `visit` with each shard whose lock `call` has, or that can be locked at once. */
+  visitShards(call: Call, visit: (keyspace: Keyspace) => void): void {
+    const { access, keyspaces } = this.#parts;
+    access.call = call;
+    access.isUrgent = false;
+    for (const keyspace of keyspaces) {
+      if (!access.lock(keyspace.shard)) continue;
+      visit(keyspace);
+      access.unlock(keyspace.shard);
+    }
+    access.call = undefined;
   }
 
   /** Asserts that the command just executed has not added to memory which this thread had left beyond the margin. */

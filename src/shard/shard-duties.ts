@@ -68,8 +68,8 @@ export class ShardDuties {
     this.#shard = shard;
     this.#keyspace = keyspace;
     this.#locks = control.locks;
-    const giveBack = (): void => this.#jobs.giveBackIfUrgent();
-    this.#orders = new ShardOrders(keyspace, effectLog, taps, context, { clock, memory: shard.memory, giveBack });
+    const loadParts = { clock, memory: shard.memory, stats: attached.stats };
+    this.#orders = new ShardOrders(keyspace, effectLog, taps, context, loadParts);
     this.#runner = new Runner({ control, deferred: shards.deferred, shardAt });
     this.#indexingStep = new TimedStep(control.locks, clock);
     this.#jobs = new ShardJobs({

@@ -1,6 +1,6 @@
 /** The background work of one shard, as jobs for background.ts. */
 import type { Clock } from '../base/clock.ts';
-import { endlessStep, type Step } from '../base/step.ts';
+import type { Step } from '../base/step.ts';
 import { memoryReturn, residentBytesOf, ringShrinkSeconds } from '../base/system-memory.ts';
 import { type Control, Setting } from '../channel/control.ts';
 import { Counter, type ShardStats } from '../channel/shard-stats.ts';
@@ -138,13 +138,6 @@ export class ShardJobs {
   purge(): void {
     this.#secondsSinceShrink = ringShrinkSeconds;
     this.#isPurging = this.#mustReturnMemory = true;
-  }
-
-  /** Compacts the shard and returns its free pages at once, if the process is short of memory. It needs the lock. */
-  giveBackIfUrgent(): void {
-    if (!this.#compaction.isUrgent) return;
-    this.#compaction.step(endlessStep);
-    while (this.#pageReturn.step(this.#parts.clock.now(), true));
   }
 
   get isPurging(): boolean {

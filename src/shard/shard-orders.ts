@@ -102,7 +102,7 @@ export class ShardOrders {
 
   constructor(
     keyspace: Keyspace, log: EffectLog, taps: Taps, context: Omit<CallContext<Call>, 'reply'>,
-    parts: LoadParts & { readonly clock: Clock },
+    parts: LoadParts,
   ) {
     this.#clock = parts.clock;
     this.#keyspace = keyspace;

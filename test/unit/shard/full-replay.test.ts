@@ -24,7 +24,7 @@ it('replays a write into the spare room of an arena', () => {
   const { memory, sections } = writer.end();
   const context = { keyspaces, stats, control, random: new Random(1), flagsOf, own: 0 };
   const rig = new ShardRig();
-  const parts = { clock: new Clock(), memory: rig.shard.memory, giveBack: () => undefined };
+  const parts = { clock: new Clock(), memory: rig.shard.memory, stats: [stats] };
   const orders = new ShardOrders(keyspaces[0]!, rig.log, rig.taps, context, parts);
   const plan = { origin: 'log', path: 'aof', databaseCount: 16, skipsUnreadable: false } as const;
   const answer = orders.execute({ order: 'store-chunk', number: 1, plan, memory, first: sections[0]!.firsts[0]!, forMs: 1 });
