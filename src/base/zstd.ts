@@ -1,15 +1,15 @@
 /**
- * Compresses values in memory with the zstd in Node's binary. `node:zlib` makes a stream and a context for each call,
- * which takes several times as long as a value of some kilobytes does. So zstd is called directly where Node has `ffi`.
+ * Compresses values in memory with the zstd in Node's binary. Where Node has `ffi` it is called directly, so that all
+ * threads share the tables of a dictionary. Elsewhere each thread has its own (zstd-contexts.ts).
  *
  * The headers of a frame would take a fifth of a small value's room, and follow from its two lengths. So a packed value
  * is a frame without them: the contents of its one block, or above `oneBlockBytesMax` all its blocks. A value that is
  * packed although it does not shrink is its own bytes.
  */
-import { constants, zstdCompressSync, zstdDecompressSync } from 'node:zlib';
 import { assert } from './assert.ts';
 import { copyUnshared } from './copy-bytes.ts';
 import { type Ffi, linuxFfi, pointer } from './ffi.ts';
+import { ZstdContexts } from './zstd-contexts.ts';
 
 export interface Dictionary {
   /** In zstd's format. */
@@ -53,16 +53,15 @@ const [magic, descriptor, frameHeaderBytes] = [0xfd2fb528 | 0, 0xa0, 9];
 /** The low bits of a block's header that say that it is the last one, and compressed. */
 const [blockHeaderBytes, onlyBlock] = [3, 5];
 
+const contexts = new ZstdContexts(level, dictionaryLevel);
+
 export const portableZstd: Zstd = {
-  compress(plain, target, targetBytes, dictionary) {
-    const params = { [constants.ZSTD_c_compressionLevel]: dictionary === undefined ? level : dictionaryLevel };
-    const frame = zstdCompressSync(plain, { params, ...optionsOf(dictionary) });
-    return frame.length <= targetBytes ? frame.copy(target) : 0;
-  },
+  compress: (plain, target, targetBytes, dictionary) =>
+    contexts.compress(plain, target, targetBytes, dictionary?.bytes),
   decompress: (frame, frameBytes, target, dictionary) =>
-    zstdDecompressSync(frame.subarray(0, frameBytes), optionsOf(dictionary)).copy(target),
+    contexts.decompress(frame, frameBytes, target, dictionary?.bytes),
   digest: (bytes) => ({ bytes, packing: 0n, unpacking: 0n }),
-  release: () => undefined,
+  release: ({ bytes }) => contexts.release(bytes),
 };
 
 let chosen: Zstd | undefined;
@@ -123,10 +122,6 @@ function headerBytesOf(flags: number): number {
 
 function writeWord(bytes: Uint8Array, at: number, word: number): void {
   for (let i = 0; i < 4; i++) bytes[at + i] = word >> (8 * i);
-}
-
-function optionsOf(dictionary: Dictionary | undefined): object {
-  return dictionary === undefined ? {} : { dictionary: dictionary.bytes };
 }
 
 /** The contexts lie in buffers, so that they end with their thread. */

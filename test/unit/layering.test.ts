@@ -191,11 +191,11 @@ describe('calls that wait for a disk', () => {
     /\b(disk)?[fF]iles\.(write|sync|truncate|rename|remove)\([^)]/,
     /\b(runBlocking|syncDirectory|makeDirectory|writeFully|(read|replace)TextFile|(read|write)Layout|writeManifest)\(/,
   ].map(({ source }) => source).join('|'), 'g');
-  /** These run outside a node, in other threads, at the start or the exit, under a shard's lock, or on sockets. */
+  /** These run outside a node, in other threads, at the start or the exit, under a shard's lock, or on no file. */
   const elsewhere = [
     'cli/', 'testing/', 'boot/', 'lifecycle/', 'persistence/', 'cold/', 'effects/', 'families/search/shard/',
     'archive/file-store.ts', 'base/log-appender.ts', 'base/make-directory.ts', 'base/sync-directory.ts',
-    'base/thread-name.ts', 'socket/unix-socket.ts', 'socket/wire/',
+    'base/thread-name.ts', 'base/zstd-contexts.ts', 'socket/unix-socket.ts', 'socket/wire/',
   ];
   /** The number of calls that a file makes before the node serves. `readTextFile` syncs the directory. */
   const atStart = {

@@ -6,7 +6,7 @@ import { pack, portableZstd, unpack, zstd } from '../../../src/base/zstd.ts';
 import { Dictionaries } from '../../../src/cold/dictionaries.ts';
 import { DictionaryTrainer } from '../../../src/cold/dictionary-trainer.ts';
 import { findSharedPieces, sharersMin } from '../../../src/cold/shared-pieces.ts';
-import { jsonValue, randomValue } from '../../support/web-values.ts';
+import { jsonValue, randomValue, webValue } from '../../support/web-values.ts';
 
 const random = new Random(1);
 const token = () => randomValue(random, 12).toString('hex');
@@ -102,5 +102,18 @@ it.runIf(linuxFfi() !== undefined)('calls zstd directly, with values that node:z
       unpack({ bytes, at: 0, packedBytes: bytes.length, plainBytes: plain.length, dictionary }, target, to);
       expect([target.equals(plain), pack(plain, 5, dictionary, from)]).toEqual([true, undefined]);
     }
+  }
+});
+
+it('goes on with the same context of node:zlib after a value that does not shrink, and beyond the kept ones', () => {
+  const dictionaries = Array.from({ length: 12 }, () => portableZstd.digest(Buffer.from(webValue(random, 2000))));
+  for (let i = 0; i < 60; i++) {
+    const dictionary = dictionaries[random.below(13)];
+    const plain = Buffer.from(webValue(random, 500).repeat(i % 10 === 0 ? 600 : 2));
+    expect(pack(plain, 5, dictionary, portableZstd)).toBeUndefined();
+    const bytes = Buffer.from(pack(plain, plain.length - 1, dictionary, portableZstd)!);
+    const target = Buffer.alloc(plain.length);
+    unpack({ bytes, at: 0, packedBytes: bytes.length, plainBytes: plain.length, dictionary }, target, portableZstd);
+    expect(target.equals(plain)).toBe(true);
   }
 });
