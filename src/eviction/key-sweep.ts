@@ -83,7 +83,8 @@ export function sweepSmallKeys(keyspace: Keyspace, mode: CompressionMode, mayEvi
   const keyCount = sweptKeyCount(keyspace);
   const { usedBytes } = arena;
   let [leftKeys, seenBytes, tries] = [Math.min(keyCount, sampledKeys), 0, 0];
-  const isFutile = (): boolean => mayEvict && tries >= triesMin && usedBytes - arena.usedBytes < tries * savedBytesPerTry;
+  const isFutile = (): boolean =>
+    mayEvict && tries >= triesMin && usedBytes - arena.usedBytes < tries * savedBytesPerTry;
   sweepKeys(keyspace, {
     mode,
     get isOver() {

@@ -131,7 +131,10 @@ export class Victims {
     const most = this.#chooseDatabases();
     let count = 0;
     for (const keyspace of keyspaces) count += this.#countIn(keyspace);
-    const perVictim = Math.min(samplesPerVictimMax, control.settings[Setting.evictionSamples]! || 1);
+    const samples = Math.min(samplesPerVictimMax, control.settings[Setting.evictionSamples]! || 1);
+    const policyDb = this.#sampledDb === allDatabases ? control.databaseLimits.end : this.#sampledDb;
+    const isRandom = this.#list === List.evict && control.policyOf(policyDb).order === 'random';
+    const perVictim = isRandom ? 1 : samples;
     const wanted = Math.ceil(Math.min(most, count * victimShare, sampledMax / perVictim));
     const share = Math.min(1, Math.max(sampledMin, wanted * perVictim) / count);
     const first = random.below(keyspaces.length);
@@ -153,7 +156,8 @@ export class Victims {
       access.unlock(keyspace.shard);
     }
     if (missedCount > reachedCount && (reachedCount === 0 || !insists)) return false;
-    this.#keepLowest(Math.min(wanted || 1, Math.ceil(sampled.length / perVictim)));
+    const keptCount = Math.max(isRandom ? stayingCount() : 0, Math.ceil(sampled.length / samples));
+    this.#keepLowest(Math.min(wanted || 1, keptCount));
     return true;
   }
 
@@ -250,6 +254,13 @@ export class Victims {
   #fraction(): number {
     return (this.#parts.random.uint32() >>> (32 - fractionBits)) / 2 ** fractionBits;
   }
+}
+
+/** Under a random policy any sampled key will do, unless its slot is migrating. */
+function stayingCount(): number {
+  let count = 0;
+  for (let i = 0; i < sampled.length; i++) count += Number(sampled.ranks[i]! < leavingRank);
+  return count;
 }
 
 function slotOf({ arena }: Keyspace, entry: number): number {
