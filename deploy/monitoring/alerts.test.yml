@@ -34,19 +34,14 @@ tests:
   - name: full memory matters only where nothing makes room
     interval: 1m
     input_series:
-      - { series: 'redis_memory_used_bytes{job="shop",instance="a"}', values: '95x20' }
-      - { series: 'redis_memory_max_bytes{job="shop",instance="a"}', values: '100x20' }
+      - { series: 'tessera_memory_fullness_ratio{job="shop",instance="a"}', values: '0.95x20' }
       - { series: 'redis_instance_info{job="shop",instance="a",maxmemory_policy="noeviction"}', values: '1x20' }
-      - { series: 'redis_memory_used_bytes{job="shop",instance="cache"}', values: '95x20' }
-      - { series: 'redis_memory_max_bytes{job="shop",instance="cache"}', values: '100x20' }
+      - { series: 'tessera_memory_fullness_ratio{job="shop",instance="cache"}', values: '0.95x20' }
       - { series: 'redis_instance_info{job="shop",instance="cache",maxmemory_policy="allkeys-lru"}', values: '1x20' }
-      - { series: 'redis_memory_used_bytes{job="shop",instance="cold"}', values: '95x20' }
-      - { series: 'redis_memory_max_bytes{job="shop",instance="cold"}', values: '100x20' }
-      - { series: 'redis_instance_info{job="shop",instance="cold",maxmemory_policy="noeviction"}', values: '1x20' }
-      - { series: 'redis_memory_used_bytes{job="shop",instance="unlimited"}', values: '95x20' }
-      - { series: 'redis_memory_max_bytes{job="shop",instance="unlimited"}', values: '0x20' }
-      - { series: 'redis_instance_info{job="shop",instance="unlimited",maxmemory_policy="noeviction"}', values: '1x20' }
-      - { series: 'tessera_cold_keys{job="shop",instance="cold"}', values: '5x20' }
+      - { series: 'tessera_memory_fullness_ratio{job="shop",instance="compressible"}', values: '0.5x20' }
+      - { series: 'redis_instance_info{job="shop",instance="compressible",maxmemory_policy="noeviction"}', values: '1x20' }
+      - { series: 'redis_memory_used_bytes{job="shop",instance="compressible"}', values: '95x20' }
+      - { series: 'redis_memory_max_bytes{job="shop",instance="compressible"}', values: '100x20' }
       - { series: 'redis_errors_total{job="shop",instance="a",err="OOM"}', values: '0+3x20' }
     promql_expr_test:
       - expr: count by (alertname, instance, member) (ALERTS{alertstate="firing"})

@@ -19,6 +19,7 @@ export type Pressure = (typeof Pressure)[keyof typeof Pressure];
 /** The sizes that the main thread derives from the limit at each look. */
 export interface Marks {
   readonly goalBytes: number;
+  readonly criticalBytes: number;
   readonly closingBytes: number;
   readonly ceilingBytes: number;
   readonly clientShareBytes: number;
@@ -34,6 +35,7 @@ const Float = {
   clientShareBytes: 4,
   clientBytesMin: 5,
   dataBytesMax: 6,
+  criticalBytes: 7,
 } as const;
 /** Any command may take so much. Small ones are held back by the room. */
 export const commandBytesMin: number = 2 * 2 ** 20;
@@ -66,7 +68,12 @@ export class ProcessMemory implements Marks {
     return this.#floats[Float.goalBytes]!;
   }
 
-  /** The resident size above which a client that does not read its large replies is closed at once. */
+  /** The resident size at which half of the reserve is used. */
+  get criticalBytes(): number {
+    return this.#floats[Float.criticalBytes]!;
+  }
+
+  /** The same, or more if the data alone takes that. Above it, a client that does not read is closed at once. */
   get closingBytes(): number {
     return this.#floats[Float.closingBytes]!;
   }
@@ -101,7 +108,7 @@ export class ProcessMemory implements Marks {
   }
 
   /** Whether the resident size is above a mark now. Near the limit it asks the system. */
-  exceeds(mark: 'goalBytes' | 'closingBytes'): boolean {
+  exceeds(mark: 'goalBytes' | 'criticalBytes' | 'closingBytes'): boolean {
     return this.limitBytes !== 0 && processResidentBytes() > this[mark];
   }
 

@@ -81,6 +81,7 @@ export interface FamilyRow extends Omit<RowBase, 'name' | 'acl' | 'keys' | 'text
   readonly extent?: Extent;
   /** Whether the command has a `weigh`, which is among the `weights` of the code. */
   readonly isWeighed?: true;
+  readonly addedBytes?: (call: CallArguments) => number;
   readonly mayTakeLong?: true;
   readonly movesValue?: true;
   readonly leavesValues?: true;
@@ -123,4 +124,13 @@ export interface TextDirective {
   readonly normalize: (text: string) => string;
   /** Whether any value but the empty one has commands link their keys to others, in any slot (`linkedKeys` of rows). */
   readonly linksKeys?: true;
+}
+
+/** The arguments of a call, for what a row works out before the family's code is loaded. */
+export interface CallArguments {
+  readonly argc: number;
+  readonly bytes: Uint8Array;
+  readonly spanBytes: number;
+  offset(i: number): number;
+  length(i: number): number;
 }

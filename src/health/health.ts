@@ -4,6 +4,7 @@
  */
 import { archiveProblems, archiveStateOf } from './archive-state.ts';
 import { clusterProblems } from './cluster-problems.ts';
+import { plainReplicaProblems } from './fullness.ts';
 import { groupProblems } from './group-problems.ts';
 import { groupStateOf } from './group-state.ts';
 import { type Fields, fieldsOf } from './info-fields.ts';
@@ -48,6 +49,7 @@ export function healthOf({ info, cluster, before }: HealthFacts): Health {
     ...stuckProblems(fields),
     ...nodeProblems(fields),
     ...slowReplicaProblems(fields),
+    ...plainReplicaProblems(fields),
     ...(archive === undefined ? [] : archiveProblems(archive)),
     ...(group === undefined ? [] : groupProblems(group)),
     ...(cluster === undefined ? [] : clusterProblems(fieldsOf(cluster.info), cluster.nodes)),

@@ -1,4 +1,5 @@
 /** Finds what is wrong with a node itself, in the fields of its INFO. A field that a server does not have finds nothing. */
+import { fullnessOf, isLimitedByProcess, nearlyFullShare } from './fullness.ts';
 import { type Fields, rowsNamed } from './info-fields.ts';
 import { filesDiffer, type Level, type Problem, tlsFilesUnusable } from './problem.ts';
 import { bytesText } from './wording.ts';
@@ -7,7 +8,6 @@ type Finding = Problem | false;
 
 /** A thread that is busy for this share of the time has none to spare. */
 const fullPercent = 90;
-const nearlyFullShare = 0.9;
 /** The rest of maxmemory-cold is reserved for fragmentation. */
 const coldShare = 3 / 4;
 /** Copies that were set aside are named once they take this share of what is free on their disk. */
@@ -118,16 +118,12 @@ function ofMemory(info: Fields, rejections: readonly string[]): Finding[] {
   const coldBytesMax = Number(info.get('maxmemory_cold'));
   const isColdFull = coldBytesMax > 0 && Number(info.get('cold_bytes')) >= nearlyFullShare * coldShare * coldBytesMax;
   const raise = isColdFull ? 'The values on disk have reached maxmemory-cold. Raise it or' : 'Raise';
-  const givenBytes = Number(info.get('maxmemory')) || Infinity;
-  const roomBytes = Number(info.get('maxmemory_room')) || Infinity;
-  const limit = roomBytes < givenBytes ? 'the memory limit of the process' : 'maxmemory';
+  const limit = isLimitedByProcess(info) ? 'the memory limit of the process' : 'maxmemory';
   const remedy = `${raise} ${limit}, or choose a maxmemory-policy that finds keys to evict.`;
   if (rejections.includes('OOM')) return [problem('out-of-memory', 'error', 'memory is full', `Writes that need more get OOM. ${remedy}`)];
-  const countedBytes = Number(info.get('used_memory')) - Number(info.get('mem_not_counted_for_evict') ?? 0);
-  const isNearlyFull = countedBytes >= nearlyFullShare * Math.min(givenBytes, roomBytes);
-  // A cache, and a node that puts values on disk, is meant to be full.
-  const makesRoom = info.get('maxmemory_policy') !== 'noeviction' || info.has('cold_keys');
-  return [isNearlyFull && !makesRoom && problem('memory-nearly-full', 'advice', 'memory is nearly full', `Writes fail once it is. ${remedy}`)];
+  // A cache is meant to be full.
+  const isNearlyFull = fullnessOf(info) >= nearlyFullShare && info.get('maxmemory_policy') === 'noeviction';
+  return [isNearlyFull && problem('memory-nearly-full', 'advice', 'memory is nearly full', `Writes fail once it is. ${remedy}`)];
 }
 
 function ofClients(info: Fields, rejections: readonly string[]): Finding[] {

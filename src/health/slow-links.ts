@@ -1,4 +1,5 @@
 /** Names slow links and disks outside a group, which has its own figures (group-problems.ts). */
+import { replicaTooSmall } from './fullness.ts';
 import { type Fields, rowsNamed } from './info-fields.ts';
 import type { Member } from './members.ts';
 import type { Problem } from './problem.ts';
@@ -32,8 +33,8 @@ export function slowBusProblems(info: Fields, members: readonly Member[]): Probl
 }
 
 /** Whether `status` shows a problem as a warning, though it needs no repair. */
-export function isSlowLinkOrDisk({ code }: Problem): boolean {
-  return code === 'slow-link' || code === 'slow-member-disk';
+export function isShownAsWarning({ code }: Problem): boolean {
+  return code === 'slow-link' || code === 'slow-member-disk' || code === replicaTooSmall;
 }
 
 function slowLink(peer: string, delayMs: number, effect: string): Problem {

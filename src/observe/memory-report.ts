@@ -1,5 +1,6 @@
 /** Describes what MEMORY DOCTOR finds in the figures. */
 import { formatBytesHuman } from '../base/memory-size.ts';
+import type { Fullness } from './fullness.ts';
 import type { MemoryFigures } from './memory-figures.ts';
 
 const littleBytes = 5 * 2 ** 20;
@@ -7,16 +8,14 @@ const nearlyFull = 0.9;
 const gapsRatio = 1.4;
 const gapsBytes = 10 * 2 ** 20;
 
-/**
- * Returns the findings. Writes are refused when the data takes more than `maxmemoryBytes`. It is 0 if there is no limit, or if
- * keys are evicted instead.
- */
-export function memoryReport(figures: MemoryFigures, maxmemoryBytes: number): string {
+/** Returns the findings. `fullness` is absent if a full node evicts keys instead of refusing writes. */
+export function memoryReport(figures: MemoryFigures, fullness?: Fullness): string {
   const { usedBytes, startupBytes, reservedBytes, heldBytes, fragmentationRatio } = figures;
   if (usedBytes - startupBytes < littleBytes) return 'There is too little data for findings: less than 5 MB.\n';
   const findings = [
-    maxmemoryBytes > 0 && usedBytes > maxmemoryBytes * nearlyFull &&
-      `The data takes ${formatBytesHuman(usedBytes)} of ${formatBytesHuman(maxmemoryBytes)} that maxmemory allows: writes will be refused soon.`,
+    fullness !== undefined && fullness.share >= nearlyFull &&
+      `The data takes ${formatBytesHuman(usedBytes)} of ${formatBytesHuman(fullness.limitBytes)} that maxmemory and the limit ` +
+      'of the process allow: writes will be refused soon.',
     fragmentationRatio < 1 &&
       'The process holds less memory than its data takes: a part was swapped out, and commands that need it are slow.',
     isMuch(heldBytes, reservedBytes) &&

@@ -9,7 +9,7 @@ import { processResidentBytes } from '../base/system-memory.ts';
 import { timeSlices } from '../base/time-slices.ts';
 import { watchGarbageCollection } from '../channel/gc-watch.ts';
 import { CommandStatistics } from './command-statistics.ts';
-import { coldValuesOf } from './info/cold-fields.ts';
+import { fullnessOf } from './fullness.ts';
 import { allStats, type InfoSource } from './info/info-source.ts';
 import { infoText, infoTextInSlices, takesLong } from './info/info.ts';
 import { linkOf } from './info/replication-section.ts';
@@ -141,8 +141,8 @@ export class Observer {
   }
 
   memoryReport(): string {
-    const { maxmemory, 'maxmemory-policy': policy } = this.#source.config.values;
-    return memoryReport(this.memory(), policy === 'noeviction' && coldValuesOf(this.#source).length === 0 ? maxmemory : 0);
+    const refusesWrites = this.#source.config.values['maxmemory-policy'] === 'noeviction';
+    return memoryReport(this.memory(), refusesWrites ? fullnessOf(this.#source) : undefined);
   }
 
   /** Returns the text of LATENCY GRAPH, or undefined for an event without samples. */

@@ -61,6 +61,8 @@ export interface ReplicaFigures {
   readonly owedBytes: number;
   /** Whether it takes only a snapshot. Monitors are not told of it, since they would miss a replica when it ends. */
   readonly isBackup?: boolean;
+  /** Whether it keeps the data, and has not said that it compresses. */
+  readonly needsPlainMemory?: boolean;
   /** Set while it is slow to answer. */
   readonly slowness?: Slowness | undefined;
 }

@@ -5,6 +5,10 @@ export const failoverInGroup = 'ERR FAILOVER not allowed in a group. Use GROUP F
 export const noSharedSettings = 'ERR The group has not formed yet, or each member has its own users and directives (group-settings)';
 export const malformedDeclaration = 'ERR Malformed declaration';
 export const unreadableFiles = (reason: string): string => `ERR The files cannot be read, so nothing was applied: ${reason}`;
+/** This begins the reason against a restart, which GROUP DIFF gives as the error of a member's files. */
+export const olderVersionInstalled = 'the installed version is';
+export const rollbackTooSmall = (version: string, excess: string): string =>
+  `${olderVersionInstalled} ${version}, which needs the memory for the plain data: ${excess}. Raise the limit, or delete keys`;
 export const malformedStatus = 'ERR Malformed status of a group member';
 export const primaryChanged = 'ERR This member has stopped being the primary. GROUP STATUS tells whether the change was made';
 export const notLeading = 'ERR This member is not the primary';

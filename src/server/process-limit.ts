@@ -101,6 +101,10 @@ export class ProcessLimit {
   #startBytes: number;
   #timer: NodeJS.Timeout | undefined;
   #isResting = true;
+  #isStopped = false;
+  /** The arenas' memory at the last look, and the uptime until which a change of it keeps the timer going in a rest. */
+  #arenaBytes = 0;
+  #changingUntilMs = -Infinity;
   /** The limit less what other processes take of it, and the uptime at which that is read again. */
   #limitBytes = Infinity;
   #limitDueMs = 0;
@@ -126,9 +130,9 @@ export class ProcessLimit {
     this.#startBytes = this.#settledBytes = this.#measure().outsideBytes;
   }
 
-  /** While it rests, as it does at first, it has no timer. */
+  /** While it rests, as it does at first, it has a timer only while background work changes a nearly full process. */
   setResting(isResting: boolean): void {
-    if (isResting === this.#isResting) return;
+    if (isResting === this.#isResting || this.#isStopped) return;
     this.#isResting = isResting;
     clearTimeout(this.#timer);
     // The caller may be in the middle of a command.
@@ -137,7 +141,8 @@ export class ProcessLimit {
 
   /** Ends the timer, and with it all waiting, since nobody would tell when that is over. */
   stop(): void {
-    this.setResting(true);
+    this.#isStopped = true;
+    clearTimeout(this.#timer);
     this.#shared.pressure = Pressure.none;
   }
 
@@ -152,10 +157,18 @@ export class ProcessLimit {
     if (this.#isChecked(sizes.residentBytes)) this.#hold(sizes, goalBytes, roomBytes);
     else this.#release();
     clearTimeout(this.#timer);
-    if (this.#isResting) return;
+    if (this.#isStopped || (this.#isResting && !this.#isChanging(sizes))) return;
     const periodMs = Math.min(periodMsMax, Math.max(periodMsMin, (goalBytes - sizes.residentBytes) / bytesPerMs));
     this.#timer = setTimeout(this.look, Math.floor(periodMs)).unref();
   };
+
+  #isChanging({ residentBytes, outsideBytes }: Sizes): boolean {
+    const nowMs = this.#host.clock.uptimeMs();
+    const arenaBytes = residentBytes - outsideBytes;
+    if (arenaBytes !== this.#arenaBytes) this.#changingUntilMs = nowMs + periodMsMax;
+    this.#arenaBytes = arenaBytes;
+    return this.#shared.pressure !== Pressure.none && nowMs < this.#changingUntilMs;
+  }
 
   #measure(): Sizes {
     const residentBytes = this.#system.residentBytes();
@@ -215,9 +228,11 @@ export class ProcessLimit {
     // A process that is too large for its data alone still serves reads.
     this.#settledBytes = Math.min(this.#settledBytes, outsideBytes);
     const ownBytes = residentBytes - outsideBytes + this.#settledBytes - this.#settledClientBytes;
+    const criticalBytes = goalBytes + reserveBytes * closingShare;
     this.#shared.setMarks({
       goalBytes,
-      closingBytes: Math.max(goalBytes + reserveBytes * closingShare, ownBytes + clientBytesMin),
+      criticalBytes,
+      closingBytes: Math.max(criticalBytes, ownBytes + clientBytesMin),
       ceilingBytes: goalBytes + reserveBytes * exhaustedShare,
       clientShareBytes: this.#limitBytes * buffersShare,
       clientBytesMin,

@@ -43,7 +43,7 @@ const measurements = new RegExp(
     'server_time_usec|uptime_.*|lru_clock|used_cpu_.*|eventloop_.*|instantaneous_.*|expire_cycle_cpu_milliseconds',
     'oldest_request|request(stat)?_.*|latency_percentiles_.*|lock_wait.*',
     'used_memory_(rss|peak|lua|vm).*|allocator_.*|rss_overhead_.*|mem_(fragmentation|process)_.*|mem_clients_normal',
-    'maxmemory_room',
+    'maxmemory_(room|effective|fullness)',
     '(shard|worker|door|sockets|io_thread_)\\d*|main_thread|running_workers|client_recent_max_.*',
     'total_net_(in|out)put_bytes|(total|io_threaded)_(reads|writes)_processed',
     // Each loan has another port. FLUSHALL counts as a change, and only a snapshot clears that count.

@@ -5,7 +5,7 @@
 import { SLOT_COUNT } from '../../base/crc16.ts';
 import type { Health } from '../../health/health.ts';
 import { needsRepair } from '../../health/problem.ts';
-import { isSlowLinkOrDisk } from '../../health/slow-links.ts';
+import { isShownAsWarning } from '../../health/slow-links.ts';
 import { isWitness } from '../replies.ts';
 import type { NodeLine } from '../replies.ts';
 import type { NodeFigures } from './node-figures.ts';
@@ -111,7 +111,7 @@ export function viewCluster(collected: Collected): ClusterView {
     nodes, slotsWithoutNode,
     moves: movesOf(collected), problems,
     warnings: nodes.flatMap(({ address, health }) =>
-      (health?.problems ?? []).filter(isSlowLinkOrDisk).map(({ summary }) => `${address}: ${summary}`)),
+      (health?.problems ?? []).filter(isShownAsWarning).map(({ summary }) => `${address}: ${summary}`)),
   };
 }
 

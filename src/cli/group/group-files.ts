@@ -1,5 +1,6 @@
 /** `tessera group diff` and `apply`. Each member reads its own files, so these work from any machine. */
 import type { Difference, FilesReport } from '../../commands/call/group.ts';
+import { olderVersionInstalled } from '../../protocol/group-errors.ts';
 import { askForYes } from '../ask-for-yes.ts';
 import { Client } from '../connect.ts';
 import { reasonOf } from '../reason.ts';
@@ -92,7 +93,8 @@ async function apply(
 
 async function askReport(member: string, client: Client | string): Promise<MemberReport> {
   const report = typeof client === 'string' ? client : await client.text('GROUP', 'DIFF').then((text) => JSON.parse(text) as FilesReport, reasonOf);
-  if (typeof report !== 'string') return { member, ...report };
+  // An older version that is installed holds up only a restart.
+  if (typeof report !== 'string') return { member, ...report, ...(report.error.startsWith(olderVersionInstalled) && { error: '' }) };
   return { member, error: report, differences: [] };
 }
 

@@ -5,6 +5,9 @@
 import { rmSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { FilesReport } from '../../commands/call/group.ts';
+import { needsPlainMemory, plainExcessText } from '../../health/fullness.ts';
+import { fieldsOf } from '../../health/info-fields.ts';
+import { olderVersionInstalled } from '../../protocol/group-errors.ts';
 import { plural } from '../amounts.ts';
 import { addressText } from '../cluster/cluster-view.ts';
 import type { Seed } from '../cluster/collect-cluster.ts';
@@ -16,7 +19,7 @@ import { WrongNode } from '../link-errors.ts';
 import { type LocalNode, readLocalNodes } from '../local/local-nodes.ts';
 import { reasonOf } from '../reason.ts';
 import { CommandError } from '../usage.ts';
-import { collectGroup, contact, type GroupStatus, isCopyingData, seedsOf, wayTo } from './collect-group.ts';
+import { collectGroup, contact, type GroupStatus, isCopyingData, type MemberStatus, seedsOf, wayTo } from './collect-group.ts';
 import type { OperateRequest } from './requests.ts';
 
 interface Restart extends OperateRequest {
@@ -59,14 +62,16 @@ export async function planRestart(restart: Restart): Promise<Plan> {
     steps: due.map(({ address, role, figures }) => ({ step: 'restart', node: address, server: figures?.server, text: `restart the ${role} ${address} (${figures?.server})` })),
     async run() {
       let now = status;
-      for (const member of due) {
+      for (const [index, member] of due.entries()) {
+        const restarted = now.members.filter(({ address }) => !due.slice(index).some((other) => other.address === address));
+        await checkRollback(restarted, member.address, seeds.get(member.address)!);
         const local = localNodes.find(({ host, port }) => addressText(host, port) === member.address);
         now = await restartMember(restart, member.address, seeds, local, kept);
       }
       rmSync(path, { force: true });
       const versions = [...new Set(now.members.map(({ figures }) => figures!.server))];
-      const restarted = restartedText(due.length, status.members.length, 'member');
-      const text = `${restarted}; they run ${versions.join(' and ')}. The primary is ${now.primary}.`;
+      const summary = restartedText(due.length, status.members.length, 'member');
+      const text = `${summary}; they run ${versions.join(' and ')}. The primary is ${now.primary}.`;
       return { text, versions, restartCount: due.length };
     },
   };
@@ -114,8 +119,20 @@ async function checkFiles(report: Report, name: string, { address, access }: See
     throw new CommandError(`${name} cannot use its TLS files, so it would not come back: ${tlsError}`);
   }
   if (error === '') return;
+  if (error.startsWith(olderVersionInstalled)) throw new CommandError(`the data of ${name} would not fit: ${error}`);
   if (!unknownName.test(error)) throw new CommandError(`${name} cannot read its files, so it would not start again: ${error}`);
   report.note(`${name} starts again only if the installed version knows what the running one does not, and the rest of its files is unchecked: ${error}`);
+}
+
+/** A member in a container cannot see which image comes next. The members that have restarted show it. */
+export async function checkRollback(restarted: readonly MemberStatus[], name: string, { address, access }: Seed): Promise<void> {
+  const older = restarted.find(({ figures }) => needsPlainMemory(figures?.server.replace(/^Tessera /, '') ?? ''));
+  if (older === undefined) return;
+  const info = fieldsOf(await withClient(address, access, (client) => client.text('INFO', 'server', 'memory')).catch(failingAt(name)));
+  const excess = plainExcessText(info);
+  if (excess === undefined || needsPlainMemory(info.get('tessera_version') ?? '')) return;
+  throw new CommandError(`${older.address} has come back as ${older.figures!.server}, which needs the memory for the plain ` +
+    `data, so ${name} is not restarted: ${excess}. Raise the limit, or delete keys`);
 }
 
 /** Returns a handler that names the member whose connection has failed. */

@@ -2,7 +2,7 @@
 import { healthOf } from '../../health/health.ts';
 import { fieldsOf, rowsNamed } from '../../health/info-fields.ts';
 import { needsRepair } from '../../health/problem.ts';
-import { isSlowLinkOrDisk } from '../../health/slow-links.ts';
+import { isShownAsWarning } from '../../health/slow-links.ts';
 import { formatAmount, formatCount, plural } from '../amounts.ts';
 import { addressText } from '../cluster/cluster-view.ts';
 import { problemLines, warningLines } from '../cluster/draw-cluster.ts';
@@ -21,7 +21,7 @@ export interface ServerStatus {
   readonly replicas: readonly { readonly address: string; readonly lagBytes: number | null }[];
   readonly figures: NodeFigures;
   readonly problems: readonly string[];
-  /** Slow links and disks. They need no repair. */
+  /** Slow links and disks, and replicas that may be too small. They need no repair. */
   readonly warnings: readonly string[];
 }
 
@@ -39,7 +39,7 @@ export function serverStatusOf(address: string, infoText: string): ServerStatus 
   }));
   const problems = health.problems.filter(({ level }) => needsRepair(level)).map(({ summary }) => summary);
   const primary = info.get('role') === 'slave' ? addressText(info.get('master_host') ?? '', Number(info.get('master_port'))) : null;
-  const warnings = health.problems.filter(isSlowLinkOrDisk).map(({ summary }) => summary);
+  const warnings = health.problems.filter(isShownAsWarning).map(({ summary }) => summary);
   return { address, isReady: health.isReady, isWell: health.isWell, primary, replicas, figures, problems, warnings };
 }
 

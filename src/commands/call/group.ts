@@ -25,6 +25,8 @@ export interface GroupFiles {
   refresh(): Promise<void>;
   /** Compares the files as they were last read with what runs. Returns undefined while each member has its own settings. */
   report(): FilesReport | undefined;
+  /** Returns why the data would not fit the version that is installed by now; else ''. */
+  rollbackRefusal(): string;
   /** Makes all that the files have now the group's. `prunes` also removes what they do not name. Resolves with the error, if there is one. */
   apply(by: Client, prunes: boolean): Promise<string | undefined>;
   /** Has the primary take a member's declaration, which is JSON. Resolves as `apply` does. */
@@ -33,7 +35,7 @@ export interface GroupFiles {
 
 /** Plain data: GROUP DIFF gives it as JSON. */
 export interface FilesReport {
-  /** Why the files cannot be read; else ''. */
+  /** Why the files cannot be read, or in GROUP DIFF why the installed version must not be started; else ''. */
   readonly error: string;
   readonly differences: readonly Difference[];
   readonly overridden: readonly Override[];

@@ -83,6 +83,7 @@ export interface ReplicaFacts {
   readonly knowsEndMark?: boolean;
   readonly knowsNewIds?: boolean;
   readonly takesUncompressed?: boolean;
+  readonly compressesValues?: boolean;
   /** Whether it is a Valkey that has types of its own in data sets. */
   readonly isValkey?: boolean;
   /** The name of a synchronous replica among those who elect, and whether it may be in sync. */

@@ -30,6 +30,7 @@ const options = new CommandOptions<Answering, DoorCall>({ unknown: (call, i) => 
     if (capability === 'eof') introduce(call, { knowsEndMark: true });
     if (capability === 'psync2') introduce(call, { knowsNewIds: true });
     if (capability === 'uncompressed') introduce(call, { takesUncompressed: true });
+    if (capability === 'value-compression') introduce(call, { compressesValues: true });
     if (capability === 'sync-replica') introduce(call, { isSyncEligible: true });
   })
   .on('ack', 1, (answering, call, i) => {

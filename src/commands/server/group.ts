@@ -50,7 +50,9 @@ export const group = containerRow('group', {
         if (files === undefined) return call.fail(withoutGroup(call));
         await files.refresh();
         const report = files.report();
-        return report === undefined ? call.fail(errors.noSharedSettings) : call.reply.bulkString(JSON.stringify(report));
+        if (report === undefined) return call.fail(errors.noSharedSettings);
+        // A rollback is run by the older version's `group restart`, which stops only for an error.
+        return call.reply.bulkString(JSON.stringify({ ...report, error: report.error || files.rollbackRefusal() }));
       },
     }),
     doorRow('failover', {

@@ -10,6 +10,7 @@ import { ShardStats } from '../../channel/shard-stats.ts';
 import { Dictionaries } from '../../cold/dictionaries.ts';
 import { rows } from '../../commands/table/table.ts';
 import type { TapHandle } from '../../effects/tap.ts';
+import { freeableBytesOf } from '../../keyspace/freeable.ts';
 import { Keyspace, slotsOfShard } from '../../keyspace/keyspace.ts';
 import { Arena } from '../../memory/arena.ts';
 import { attachShards, type ShardMemory } from '../../shard/shard-memory.ts';
@@ -81,6 +82,10 @@ export class ShardPool {
 
   get usedBytes(): number {
     return this.keyspaces.reduce((sum, { arena }) => sum + arena.usedBytes, 0);
+  }
+
+  get freeableBytes(): number {
+    return freeableBytesOf(this.keyspaces);
   }
 
   /** Lets the main thread know the stream for replicas before shards open it. `makeRoom` is for a shard's log of it that is full. */

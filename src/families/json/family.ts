@@ -1,13 +1,29 @@
 /** JSON documents: the type and the commands of Redis's JSON module. */
 import { Extent } from '../../commands/call/extent-kinds.ts';
 import { allKeys, keysBeforeTimeout } from '../../commands/table/key-specs.ts';
-import type { Family, FamilyRow } from '../family.ts';
+import type { CallArguments, Family, FamilyRow } from '../family.ts';
+
+/** An element of a node takes about so many bytes beside its text, with the room into which the node grows. */
+export const bytesPerSlot = 24;
+/** The elements of shorter arguments are not counted. */
+const countedBytesMin = 64 * 1024;
+const comma = 0x2c;
+
+/** Returns the memory for the parsed copy of the arguments, and for their elements. */
+function addedBytes(call: CallArguments): number {
+  let commaCount = 0;
+  for (let i = 2; i < call.argc; i++) {
+    if (call.length(i) < countedBytesMin) continue;
+    for (let at = call.offset(i), end = at + call.length(i); at < end; at++) if (call.bytes[at] === comma) commaCount++;
+  }
+  return call.spanBytes + commaCount * bytesPerSlot;
+}
 
 /** A path may select all of a document, so the size of that and the kind of path decide whether a command is short (weights.ts). */
 const ofDocument = { since: '1.0.0', complexity: 'O(N) where N is the size of what the path visits', extent: Extent.bytes, isWeighed: true } as const;
 const reads = { ...ofDocument, flags: ['readonly'], keys: 'RO access' } as const;
 const changes = { ...ofDocument, flags: ['write'], keys: 'RW access update' } as const;
-const adds = { ...changes, flags: ['write', 'denyoom'] } as const;
+const adds = { ...changes, flags: ['write', 'denyoom'], addedBytes } as const;
 const removes = { ...changes, keys: 'RW delete' } as const;
 
 const rows: Record<string, FamilyRow> = {
@@ -17,7 +33,7 @@ const rows: Record<string, FamilyRow> = {
   },
   'json.mset': {
     arity: -4, flags: ['write', 'denyoom'], keys: allKeys('RW update', 3), since: '2.6.0', complexity: ofDocument.complexity,
-    isWeighed: true,
+    isWeighed: true, addedBytes,
     summary: 'Sets values in one or more documents, atomically.', syntax: 'JSON.MSET key path value [key path value ...]',
   },
   'json.merge': { ...adds, arity: -4, keys: 'RW update', since: '2.6.0', summary: 'Applies a merge patch to the values at a path.', syntax: 'JSON.MERGE key path value' },

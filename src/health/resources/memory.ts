@@ -1,5 +1,6 @@
 /** Memory: the limits of the data, of each database and of the host, eviction and swapping, and growth. */
 import { patternText } from '../../base/name-text.ts';
+import { fullnessOf, isLimitedByProcess } from '../fullness.ts';
 import { type Fields, pairsOf, rowsNamed } from '../info-fields.ts';
 import { commandUses, largest, ratio, senderText, topWriterText } from '../shares.ts';
 import { sum, type Watch } from '../watch.ts';
@@ -33,7 +34,7 @@ export const memory: Resource = {
 /** Whether a scan of all keys is worth its cost. */
 export function needsSurvey(watch: Watch): boolean {
   if (!watch.canReadKeys) return false;
-  const isFull = ratio(watch.now('used_memory'), watch.now('maxmemory')) >= fullShare;
+  const isFull = fullnessOf(watch.info) >= fullShare;
   if (isGrowing(watch) || (isFull && !makesRoom(watch))) return true;
   return watch.now(keyCount) <= quickSurveyKeys && (isFull || watch.now('used_memory') >= largeKeyBytes);
 }
@@ -99,10 +100,10 @@ function data(watch: Watch): Measurement {
 
 /** Health does not read the keyspace, and so trusts any policy to make room. */
 function unevictable(watch: Watch): Measurement | [] {
-  const [policy, share] = [watch.info.get('maxmemory_policy'), ratio(watch.now('used_memory'), watch.now('maxmemory'))];
-  if (share < fullShare || watch.info.has('cold_keys') || !findsNothingToEvict(watch, policy, /^db\d+$/)) return [];
+  const [policy, share] = [watch.info.get('maxmemory_policy'), fullnessOf(watch.info)];
+  if (share < fullShare || !findsNothingToEvict(watch, policy, /^db\d+$/)) return [];
   return {
-    text: `${percentText(share)} of maxmemory is in use, and hardly any key has an expiry`,
+    text: `memory is ${percentText(share)} full, and hardly any key has an expiry`,
     finding: {
       code: 'memory-nearly-full',
       level: 'advice',
@@ -151,8 +152,7 @@ function fullestShard({ info }: Watch): Measurement | [] {
 function resident(watch: Watch): Measurement {
   const [bytes, hostBytes] = [watch.now('used_memory_rss'), hostBytesOf(watch)];
   const roomBytes = watch.now('maxmemory_room');
-  const isRoomFull =
-    roomBytes < (watch.now('maxmemory') || Infinity) && watch.now('used_memory') >= roomBytes * fullShare;
+  const isRoomFull = isLimitedByProcess(watch.info) && fullnessOf(watch.info) >= fullShare;
   return {
     text: `the process takes ${bytesText(bytes)} of ${bytesText(hostBytes)}`,
     finding: (roomBytes > 0 ? isRoomFull : ratio(bytes, hostBytes) >= fullShare) && {

@@ -2,6 +2,7 @@
  * Watches the other nodes of the cluster for one user of the live page: their load, their health, and the slots that they move. Nothing
  * waits for their answers, so the page is on time when a node hangs.
  */
+import { fullnessOf } from '../../health/fullness.ts';
 import { type HealthFacts, healthOf, healthSections } from '../../health/health.ts';
 import { type Fields, fieldsOf, rowsNamed } from '../../health/info-fields.ts';
 import { type Member, membersOf } from '../../health/members.ts';
@@ -17,7 +18,8 @@ export interface NodeLoad {
   readonly server: string;
   readonly commandsPerSecond: number;
   readonly usedBytes: number;
-  readonly maxBytes: number;
+  /** The memory that cannot be freed, as a share of the nearer limit; 0 without a limit. */
+  readonly fullness: number;
   readonly keys: number;
   readonly clients: number;
   /** That of the busiest thread; null for a Redis. */
@@ -154,7 +156,7 @@ export function loadOf(info: Fields): NodeLoad {
   const listener = rowsNamed(info, /^listener\d+$/).find((row) => /^https?$/.test(row.get('name') ?? ''));
   return {
     server: `${kind} ${info.get(`${kind.toLowerCase()}_version`)}`,
-    commandsPerSecond: number('instantaneous_ops_per_sec'), usedBytes: number('used_memory'), maxBytes: number('maxmemory'),
+    commandsPerSecond: number('instantaneous_ops_per_sec'), usedBytes: number('used_memory'), fullness: fullnessOf(info),
     keys: sumOfDatabases(info, 'keys'), clients: number('connected_clients'), busyPercent: busy.length === 0 ? null : Math.max(...busy),
     page: listener === undefined ? null : { scheme: listener.get('name')!, port: Number(listener.get('port')) },
   };

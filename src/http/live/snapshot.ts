@@ -30,7 +30,11 @@ export interface Snapshot {
   readonly databases: readonly { readonly db: number; readonly keys: number }[];
   /** The databases that have a limit, hold data or have been read. Their counts are those since the start. */
   readonly databaseUse: readonly DatabaseFigures[];
-  readonly memory: { readonly maxBytes: number; readonly processBytes: number; readonly evictedPerSecond: number; readonly savedBytes: number };
+  /** `maxBytes` is the nearer limit, and `fullness` the share of it that cannot be freed. */
+  readonly memory: {
+    readonly maxBytes: number; readonly fullness: number; readonly processBytes: number; readonly evictedPerSecond: number;
+    readonly savedBytes: number;
+  };
   readonly clients: { readonly blocked: number; readonly subscribed: number };
   readonly threads: readonly { readonly name: string; readonly busyPercent: number }[];
   readonly shards: readonly { readonly keys: number; readonly usedBytes: number }[];
@@ -61,7 +65,8 @@ export function snapshotOf(now: Reading, before: Reading): Snapshot {
     databases: namesAfter(fields, 'db').map((db) => ({ db: Number(db), keys: Number(pairsOf(text(`db${db}`)).get('keys')) })),
     databaseUse: namesAfter(fields, 'database_').map((db) => databaseFiguresOf(Number(db), pairsOf(text(`database_${db}`)))),
     memory: {
-      maxBytes: number('maxmemory'), processBytes: number('used_memory_rss'), evictedPerSecond: rateOf(now, before, 'evicted_keys'),
+      maxBytes: number('maxmemory_effective'), fullness: number('maxmemory_fullness'),
+      processBytes: number('used_memory_rss'), evictedPerSecond: rateOf(now, before, 'evicted_keys'),
       savedBytes: number('compression_saved_bytes') || 0,
     },
     clients: { blocked: number('blocked_clients'), subscribed: number('pubsub_clients') },

@@ -261,6 +261,9 @@ const tessera = textsOf('tessera_', `
   db_evictions_total Keys that were evicted from a database.
   db_hits_total Reads that found their key in a database.
   db_misses_total Reads that did not find their key in a database.
+  memory_fullness_ratio Memory that cannot be freed without losing keys, as a share of the nearer limit.
+  maxmemory_effective_bytes The nearer limit: maxmemory, or what the limit of the process leaves for the data.
+  maxmemory_process_bytes Limit of the resident size: maxmemory-process, or that of the container or host.
   process_memory_bytes Resident memory outside the shards' arenas, by what it holds.
   throttled_connections_total Connections that were delayed or rejected by a rate limit.
   throttled_commands_total Commands that were delayed or rejected by a rate limit.

@@ -6,7 +6,17 @@ import { count, counted, size } from './units.js';
 
 const slotCount = 16384;
 const kinds = 6;
-const titles = ['Node', 'State', 'Slots>', 'Commands a second', 'Busiest thread>', 'Memory>', 'Keys>', 'Clients>', 'Version>'];
+const titles = [
+  'Node',
+  'State',
+  'Slots>',
+  'Commands a second',
+  'Busiest thread>',
+  'Memory>',
+  'Keys>',
+  'Clients>',
+  'Version>',
+];
 /** Fewer commands a second do not fill a bar, so that an idle cluster looks idle. */
 const fullBarMin = 100;
 const loopback = /^(127\.|::1$|localhost$)/;
@@ -16,15 +26,36 @@ const loopback = /^(127\.|::1$|localhost$)/;
  * @param {any[]} problems
  */
 export function drawCluster({ members, moves }, problems) {
-  const byPlace = members.toSorted((a, b) => firstSlotOf(a) - firstSlotOf(b) || a.address.localeCompare(b.address, 'en', { numeric: true }));
-  const primaries = byPlace.filter(({ primaryId }) => !members.some(({ id, primaryId: above }) => id === primaryId && above === ''));
-  const kindOf = new Map(primaries.map((member, i) => [member.id, member.slotCount === 0 ? 'none' : isGone(member) ? 'lost' : String(i % kinds)]));
+  const byPlace = members.toSorted(
+    (a, b) => firstSlotOf(a) - firstSlotOf(b) || a.address.localeCompare(b.address, 'en', { numeric: true }),
+  );
+  const primaries = byPlace.filter(
+    ({ primaryId }) => !members.some(({ id, primaryId: above }) => id === primaryId && above === ''),
+  );
+  const kindOf = new Map(
+    primaries.map((member, i) => [
+      member.id,
+      member.slotCount === 0 ? 'none' : isGone(member) ? 'lost' : String(i % kinds),
+    ]),
+  );
   const busiest = Math.max(fullBarMin, ...members.map(({ load }) => load?.commandsPerSecond ?? 0));
-  const rows = primaries.flatMap((primary) => [primary, ...byPlace.filter((member) => member.primaryId === primary.id && !primaries.includes(member))])
-    .map((member) => [nameCell(member, kindOf.get(member.id)), stateCell(member, problems), member.primaryId === '' ? count(member.slotCount) : '', ...loadCells(member, busiest)]);
-  const rejected = members.find((member) => member.failure !== undefined && !problems.some(({ nodeId }) => nodeId === member.id));
+  const rows = primaries
+    .flatMap((primary) => [
+      primary,
+      ...byPlace.filter((member) => member.primaryId === primary.id && !primaries.includes(member)),
+    ])
+    .map((member) => [
+      nameCell(member, kindOf.get(member.id)),
+      stateCell(member, problems),
+      member.primaryId === '' ? count(member.slotCount) : '',
+      ...loadCells(member, busiest),
+    ]);
+  const rejected = members.find(
+    (member) => member.failure !== undefined && !problems.some(({ nodeId }) => nodeId === member.id),
+  );
   return [
-    ...drawSlots(primaries, kindOf), table(titles, rows),
+    ...drawSlots(primaries, kindOf),
+    table(titles, rows),
     ...(rejected === undefined ? [] : [note(`No figures of ${nameOf(rejected)}: ${rejected.failure}.`)]),
     ...(moves.length === 0 ? [] : drawMoves(moves, members)),
   ];
@@ -45,21 +76,39 @@ function isGone({ flags, isLinked }) {
  * @param {Map<string, string>} kindOf
  */
 function drawSlots(primaries, kindOf) {
-  const owned = primaries.flatMap((member) => member.ranges.map((/** @type {[number, number]} */ [first, last]) => ({ first, last, member })))
+  const owned = primaries
+    .flatMap((member) =>
+      member.ranges.map((/** @type {[number, number]} */ [first, last]) => ({ first, last, member })),
+    )
     .toSorted((a, b) => a.first - b.first);
   /** @type {{ share: number, kind: string, title: string }[]} */
   const parts = [];
   let next = 0;
   for (const { first, last, member } of [...owned, { first: slotCount }]) {
     if (first > next) parts.push({ share: first - next, kind: 'none', title: `${next} to ${first - 1}: no node` });
-    if (member !== undefined) parts.push({ share: last - first + 1, kind: kindOf.get(member.id) ?? 'none', title: `${first} to ${last}: ${nameOf(member)}` });
+    if (member !== undefined)
+      parts.push({
+        share: last - first + 1,
+        kind: kindOf.get(member.id) ?? 'none',
+        title: `${first} to ${last}: ${nameOf(member)}`,
+      });
     next = last + 1;
   }
-  const sumOf = (/** @type {string} */ wanted) => parts.reduce((sum, { kind, share }) => sum + (kind === wanted ? share : 0), 0);
-  const gaps = [{ kind: 'lost', text: 'out of reach' }, { kind: 'none', text: 'without a node' }].filter(({ kind }) => sumOf(kind) > 0);
+  const sumOf = (/** @type {string} */ wanted) =>
+    parts.reduce((sum, { kind, share }) => sum + (kind === wanted ? share : 0), 0);
+  const gaps = [
+    { kind: 'lost', text: 'out of reach' },
+    { kind: 'none', text: 'without a node' },
+  ].filter(({ kind }) => sumOf(kind) > 0);
   return [
     stack(parts),
-    make('div', { class: 'slot-axis' }, 'slot 0', legend(gaps.map(({ kind, text }) => ({ kind, text: `${counted(sumOf(kind), 'slot')} ${text}` }))), '16383'),
+    make(
+      'div',
+      { class: 'slot-axis' },
+      'slot 0',
+      legend(gaps.map(({ kind, text }) => ({ kind, text: `${counted(sumOf(kind), 'slot')} ${text}` }))),
+      '16383',
+    ),
   ];
 }
 
@@ -68,11 +117,25 @@ function drawSlots(primaries, kindOf) {
  * @param {string | undefined} kind the colour of a primary
  */
 function nameCell(member, kind) {
-  const mark = kind === undefined ? make('i', { class: 'branch', 'aria-hidden': 'true' }, '└') : make('i', { class: `chip kind-${kind}` });
-  const role = make('span', { class: 'quiet' }, member.flags.includes('slave') ? ' replica' : ' primary', member.flags.includes('myself') ? ', this node' : '');
+  const mark =
+    kind === undefined
+      ? make('i', { class: 'branch', 'aria-hidden': 'true' }, '└')
+      : make('i', { class: `chip kind-${kind}` });
+  const role = make(
+    'span',
+    { class: 'quiet' },
+    member.flags.includes('slave') ? ' replica' : ' primary',
+    member.flags.includes('myself') ? ', this node' : '',
+  );
   const page = member.load?.page;
   if (member.flags.includes('myself')) return make('span', {}, mark, make('b', {}, nameOf(member)), role);
-  return make('span', {}, mark, page ? make('a', { href: `${page.scheme}://${hostOf(member)}:${page.port}/` }, nameOf(member)) : nameOf(member), role);
+  return make(
+    'span',
+    {},
+    mark,
+    page ? make('a', { href: `${page.scheme}://${hostOf(member)}:${page.port}/` }, nameOf(member)) : nameOf(member),
+    role,
+  );
 }
 
 /**
@@ -92,9 +155,15 @@ function hostOf({ hostname, ip }) {
 function stateCell({ id, flags, load, failure }, problems) {
   if (flags.includes('handshake')) return 'joining';
   const isHere = flags.includes('myself');
-  const own = problems.find(({ nodeId, scope }) => (nodeId === undefined ? isHere && scope === 'node' : nodeId === id))
-    ?? problems.find(({ nodeId, code }) => nodeId === undefined && code === 'cluster-down');
-  if (own !== undefined) return make('span', { class: `state ${own.level}`, title: own.summary }, own.code.replace(/^node-/, '').replaceAll('-', ' '));
+  const own =
+    problems.find(({ nodeId, scope }) => (nodeId === undefined ? isHere && scope === 'node' : nodeId === id)) ??
+    problems.find(({ nodeId, code }) => nodeId === undefined && code === 'cluster-down');
+  if (own !== undefined)
+    return make(
+      'span',
+      { class: `state ${own.level}`, title: own.summary },
+      own.code.replace(/^node-/, '').replaceAll('-', ' '),
+    );
   if (load === undefined) return make('span', { class: 'quiet' }, failure === undefined ? '…' : 'on the bus');
   return make('span', { class: 'state' }, 'ok');
 }
@@ -105,10 +174,14 @@ function stateCell({ id, flags, load, failure }, problems) {
  */
 function loadCells({ load }, busiest) {
   if (load === undefined) return titles.slice(3).map(() => '');
-  const { commandsPerSecond, busyPercent, usedBytes, maxBytes, keys, clients, server } = load;
+  const { commandsPerSecond, busyPercent, usedBytes, fullness, keys, clients, server } = load;
   return [
-    make('div', { class: 'load' }, make('span', {}, count(commandsPerSecond)), bar(commandsPerSecond / busiest, false)), busyPercent === null ? '–' : `${busyPercent}%`,
-    maxBytes === 0 ? size(usedBytes) : `${size(usedBytes)} of ${size(maxBytes)}`, count(keys), count(clients), server,
+    make('div', { class: 'load' }, make('span', {}, count(commandsPerSecond)), bar(commandsPerSecond / busiest, false)),
+    busyPercent === null ? '–' : `${busyPercent}%`,
+    fullness < 0.01 ? size(usedBytes) : `${size(usedBytes)}, ${Math.round(100 * fullness)}% full`,
+    count(keys),
+    count(clients),
+    server,
   ];
 }
 
@@ -117,7 +190,13 @@ function loadCells({ load }, busiest) {
  * @param {any[]} members
  */
 function drawMoves(moves, members) {
-  const addressOf = (/** @type {string} */ id) => nameOf(members.find((member) => member.id === id) ?? { address: id.slice(0, 8) });
-  const rows = moves.map(({ slots, sourceId, targetId, stage }) => [addressOf(sourceId), addressOf(targetId), stage, make('span', { title: slots }, slots)]);
+  const addressOf = (/** @type {string} */ id) =>
+    nameOf(members.find((member) => member.id === id) ?? { address: id.slice(0, 8) });
+  const rows = moves.map(({ slots, sourceId, targetId, stage }) => [
+    addressOf(sourceId),
+    addressOf(targetId),
+    stage,
+    make('span', { title: slots }, slots),
+  ]);
   return [make('h3', {}, 'Slots on the move'), table(['From', 'To', 'Stage', 'Slots…'], rows)];
 }

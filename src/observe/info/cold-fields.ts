@@ -29,6 +29,6 @@ export function coldFields({ source, sampler }: InfoContext): readonly Field[] {
 }
 
 /** Returns the figures of the shards; none where all values are in memory. */
-export function coldValuesOf({ pool }: InfoSource): readonly ShardColdValues[] {
+function coldValuesOf({ pool }: InfoSource): readonly ShardColdValues[] {
   return pool.keyspaces.flatMap(({ cold }) => cold ?? []);
 }

@@ -120,8 +120,10 @@ export interface InfoSource {
     readonly links: readonly ShardRings[];
     readonly control: {
       readonly scripts: ScriptFigures;
-      readonly memory: { readonly process: { readonly roomBytes: ArrayLike<number> } };
+      readonly memory: { readonly process: { readonly roomBytes: ArrayLike<number>; readonly dataBytesMax: number } };
     };
+    /** An estimate of the memory that compression or the disk could free. */
+    readonly freeableBytes?: number;
   };
   /** Counters of commands that were executed by the door, and of the door's own thread. */
   readonly stats: ShardStats;

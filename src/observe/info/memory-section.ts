@@ -7,6 +7,7 @@ import { processLimitBytes } from '../../base/host-limits.ts';
 import { formatBytesHuman } from '../../base/memory-size.ts';
 import { memoryReturn } from '../../base/system-memory.ts';
 import { Counter } from '../../channel/shard-stats.ts';
+import { fullnessOf } from '../fullness.ts';
 import { memoryFigures, replicationMemory } from '../memory-figures.ts';
 import { coldFields } from './cold-fields.ts';
 import { compressionFields } from './compression-fields.ts';
@@ -20,6 +21,7 @@ export function memoryFields(context: InfoContext): readonly Field[] {
   const system = process.memory.get(nowMs);
   const figures = memoryFigures(source, sampler, system.residentBytes);
   const { usedBytes, reservedBytes, heldBytes, residentBytes } = figures;
+  const fullness = fullnessOf(source);
   const { backlogBytes, bufferBytes, replicaBytes } = replicationMemory(replication);
   return [
     ...withHuman('used_memory', usedBytes),
@@ -41,6 +43,8 @@ export function memoryFields(context: InfoContext): readonly Field[] {
     ['maxmemory_policy', policyOf(context, context.db)],
     ['maxmemory_process', processLimitBytes(values['maxmemory-process'])],
     ['maxmemory_room', source.pool.control.memory.process.roomBytes[0]!],
+    ['maxmemory_effective', fullness.limitBytes],
+    ['maxmemory_fullness', fullness.share.toFixed(4)],
     ...compressionFields(context),
     ...coldFields(context),
     ['allocator_frag_ratio', hundredths(reservedBytes / usedBytes)],

@@ -23,7 +23,7 @@ import { moveAsideIfDamaged, readStateFile, stateFilePath } from './state-file.t
 /** The number of timeouts for which CONFIG SET waits until the server is the first primary. */
 const formingTimeouts = 5;
 
-type Surroundings = GroupHost & SettingsHost & Pick<Host, 'messages' | 'runId'>;
+type Surroundings = GroupHost & SettingsHost & Pick<Host, 'messages' | 'observer' | 'runId'>;
 
 export class GroupMembership {
   /** Undefined outside a group. */

@@ -23,6 +23,7 @@ import type { ConfigValues } from '../../config/options.ts';
 import { secretPaths } from '../../config/secret-files.ts';
 import { errorOf } from '../../forward/replies.ts';
 import { escaped, escapedNames, type Settings } from '../../group/status.ts';
+import { fieldsOf } from '../../health/info-fields.ts';
 import * as errors from '../../protocol/group-errors.ts';
 import type { Host } from '../host.ts';
 import { reportOverrides } from '../settings/configured-users.ts';
@@ -46,8 +47,9 @@ import { appliedFilePath, AppliedFiles } from './applied-files.ts';
 import type { GroupMembership } from './group-membership.ts';
 import type { SettingsHost } from './group-settings.ts';
 import type { PeerFiles } from './peer-files.ts';
+import { rollbackRefusal } from './rollback.ts';
 
-type Surroundings = SettingsHost & Pick<Host, 'disk'>;
+type Surroundings = SettingsHost & Pick<Host, 'clock' | 'disk' | 'observer'>;
 type Membership = Pick<GroupMembership, 'node' | 'settings'>;
 
 interface Reading {
@@ -222,6 +224,11 @@ export class MemberFiles implements GroupFiles {
       this.#report = { stamp, report };
     }
     return this.#report.report;
+  }
+
+  rollbackRefusal(): string {
+    const { clock, observer } = this.#host;
+    return rollbackRefusal(fieldsOf(observer.info(['memory'], clock.now())));
   }
 
   apply(by: Client, prunes: boolean): Promise<string | undefined> {

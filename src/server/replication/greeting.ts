@@ -53,12 +53,18 @@ export function greetingOf(
   const { values } = parts.host.config;
   const ownPort = (values['tls-replication'] && values['tls-port']) || values.port || values['tls-port'];
   const ip = values['replica-announce-ip'];
+  const capabilities = [
+    'eof',
+    'psync2',
+    ...(takesUncompressed ? ['uncompressed'] : []),
+    ...(values['value-compression'] ? ['value-compression'] : []),
+  ];
   return [
     ...login(parts),
     ...identity(parts, connection),
     { words: ['REPLCONF', 'listening-port', String(values['replica-announce-port'] || ownPort)] },
     ...(ip === '' ? [] : [{ words: ['REPLCONF', 'ip-address', ip] }]),
-    { words: ['REPLCONF', 'capa', 'eof', 'capa', 'psync2', ...(takesUncompressed ? ['capa', 'uncompressed'] : [])] },
+    { words: ['REPLCONF', ...capabilities.flatMap((name) => ['capa', name])] },
     // Servers other than Valkey refuse this, which does no harm.
     { words: ['REPLCONF', 'version', valkeyVersion] },
     ...nodeId(parts, connection),

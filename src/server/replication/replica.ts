@@ -17,6 +17,8 @@ export class Replica {
   knowsNewIds = false;
   /** Whether it would rather have its data set soon than small. */
   takesUncompressed = false;
+  /** Whether it had value-compression on when it connected. */
+  compressesValues = false;
   /** Whether it is a Valkey with types of its own in data sets, which reads none of Redis's newer ones. */
   isValkey = false;
   /**
@@ -98,6 +100,8 @@ export class Replica {
     const { ip, port, acknowledged: offset, acknowledgedMs, slowness } = this;
     const state = this.state === 'new' ? 'wait_bgsave' : this.state === 'loading' ? 'online' : this.state;
     const owedBytes = this.session.connection.output.pendingBytes;
-    return { ip, port, owedBytes, state, offset, acknowledgedMs, isBackup: this.wantsDataOnly, slowness };
+    // Members of a group or a synchronous cluster are Tesseras, also if they are too old to tell of compression.
+    const needsPlainMemory = !this.compressesValues && this.usesPsync && !this.wantsDataOnly && this.syncName === '';
+    return { ip, port, owedBytes, state, offset, acknowledgedMs, isBackup: this.wantsDataOnly, needsPlainMemory, slowness };
   }
 }

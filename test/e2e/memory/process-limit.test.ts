@@ -118,18 +118,23 @@ describe.runIf(memoryReturn() !== undefined)('within its limit', () => {
     for (const text of [`"${'x'.repeat(40 * MB)}"`, `[${'0,'.repeat(4 * MB)}0]`]) {
       expect(String(await client.callRaw('JSON.SET', 'document', '$', text))).toMatch(/^-OOM/);
     }
+    const transaction = [['MULTI'], ['JSON.SET', 'document', '$', `[${'0,'.repeat(4 * MB)}0]`], ['EXEC']];
+    expect(String((await client.pipelineRaw(transaction)).at(-1))).toMatch(/^-.*OOM/);
     await until('a small one fits', async () => String(await client.callRaw('JSON.SET', 'a', '$', '1')) === '+OK\r\n');
     await client.call('BGSAVE');
     expect(await client.call('DEL', ...keys)).toBe(keys.length);
     expect(peakBytesOf(server)).toBeLessThan(limitBytes);
   });
 
-  test('the build of an index pauses, refuses queries, and goes on once there is room', async () => {
+  test.for([false, true])('an index pauses, refuses queries, and resumes (keys come later: %s)', async (comeLater) => {
     const [server, client] = await start({ 'value-compression': 'no' });
     const count = 8000;
     await client.call('HSET', 0, 'v', Buffer.from(Float32Array.from({ length: 4000 }, (_, i) => i).buffer));
-    await client.pipelineRaw(Array.from({ length: count - 1 }, (_, i) => ['COPY', 0, i + 1]));
-    await client.call(...'FT.CREATE all SCHEMA v VECTOR FLAT 6 TYPE FLOAT32 DIM 4000 DISTANCE_METRIC L2'.split(' '));
+    const steps = [
+      ['EVAL', "for i = 1, ARGV[1] - 1 do redis.call('COPY', 0, i) end", 0, count],
+      'FT.CREATE all SCHEMA v VECTOR FLAT 6 TYPE FLOAT32 DIM 4000 DISTANCE_METRIC L2'.split(' '),
+    ];
+    for (const step of comeLater ? steps.toReversed() : steps) await client.call(...step);
     const search = async (): Promise<string> =>
       String(await client.callRaw('FT.SEARCH', 'all', '*', 'LIMIT', 0, 0, 'TIMEOUT', 0));
     expect(await search()).toMatch(/^-OOM/);

@@ -34,7 +34,7 @@ export class FakeNode implements InfoSource {
       scripts: {
         count: 0, usedBytes: 0, evictedCount: 0, functions: { libraries: [], functionCount: 0, usedBytes: 0 },
       },
-      memory: { process: { roomBytes: [0] } },
+      memory: { process: { roomBytes: [0], dataBytesMax: 0 } },
     },
     keyspaces: this.shards.map(keysOf),
     stats: this.shards.map(() => ShardStats.create(commandNames.length, 2)),

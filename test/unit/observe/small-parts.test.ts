@@ -66,8 +66,9 @@ describe('the memory report', () => {
     ['free room in pages', { reservedBytes: 141 * mb, heldBytes: 141 * mb }, 0, 'free room'],
     ['free pages that are kept', { heldBytes: 142 * mb }, 0, '41.00M of free pages'],
     ['data that was swapped out', { fragmentationRatio: 0.5 }, 0, 'swapped out'],
-  ])('finds %s', (_, change, maxmemoryBytes, words) => {
-    expect(memoryReport({ ...figures, ...change }, maxmemoryBytes)).toContain(words);
+  ])('finds %s', (_, change, limitBytes, words) => {
+    const fullness = { limitBytes, share: limitBytes && figures.usedBytes / limitBytes };
+    expect(memoryReport({ ...figures, ...change }, fullness)).toContain(words);
   });
 });
 

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { Setting } from '../../../src/channel/control.ts';
 import { Pressure } from '../../../src/channel/process-memory.ts';
 import { defaultValues } from '../../../src/config/options.ts';
@@ -65,7 +65,19 @@ function open(policy: string, limitMb: number) {
   return { rig, world, control, residentBytes, look, write, warnings };
 }
 
+beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }));
+afterEach(() => void vi.useRealTimers());
+
 describe('the limit of the process', () => {
+  it('keeps looking in a rest only while a nearly full process changes', () => {
+    const { write, look } = open('noeviction', 200);
+    write(5);
+    look();
+    expect(vi.getTimerCount()).toBe(1);
+    look(1000);
+    expect(vi.getTimerCount()).toBe(0);
+  });
+
   it('costs commands nothing while it is far away', () => {
     const { control, world, look } = open('noeviction', 4096);
     const checks = [100, 2100, 1900, 1000].map((megabytes) => {

@@ -38,12 +38,11 @@ groups:
         annotations: { summary: '{{ $labels.instance }}: {{ $labels.code }}. `tessera doctor` says more.' }
       - alert: TesseraMemoryNearlyFull
         expr: |
-          redis_memory_used_bytes / (redis_memory_max_bytes > 0) > 0.9
+          tessera_memory_fullness_ratio > 0.9
           and on (namespace, job, instance) redis_instance_info{maxmemory_policy="noeviction"}
-          unless on (namespace, job, instance) tessera_cold_keys
         for: 5m
         labels: { severity: warning }
-        annotations: { summary: '{{ $labels.instance }} uses over 90% of maxmemory, and evicts nothing.' }
+        annotations: { summary: '{{ $labels.instance }} is over 90% full, and evicts nothing.' }
       - alert: TesseraOutOfMemory
         expr: increase(redis_errors_total{err="OOM"}[5m]) > 0
         labels: { severity: critical }

@@ -10,6 +10,7 @@ import { Draft } from '../document/draft.ts';
 import { TextBuffer } from '../document/text-buffer.ts';
 import { budgetPerByte, type Documents, leastBudget } from '../documents.ts';
 import { JsonError, notInteger, pathTooCostly, replyTooLarge, wrongKeyType } from '../errors.ts';
+import { bytesPerSlot } from '../family.ts';
 import { compilePath, legacyRoot } from '../path/compile.ts';
 import type { Matches } from '../path/matches.ts';
 import type { Path } from '../path/query.ts';
@@ -23,8 +24,6 @@ export const out = new TextBuffer();
 const budget = { stepsLeft: 0, granted: 0, entry: 0 };
 /** Each path brings the steps of a simple one along. */
 const budgetPerPath = 1024;
-/** An element of a node takes about so many bytes beside its text, with the room into which the node grows. */
-const bytesPerSlot = 24;
 
 export function guarded(handler: Handler): Handler {
   return (call) => {
@@ -110,8 +109,7 @@ export function parseArgument(call: Call, i: number): void {
 }
 
 function assureProcessRoom({ control }: Call, bytes: number): void {
-  const mayRefuse = allowance.pages >= 0 && !allowance.isReserved && !changeMark.isSet;
-  if (mayRefuse && !control.memory.process.fits(bytes)) throw new ArenaFullError(bytes);
+  if (allowance.mayRefuse && !changeMark.isSet && !control.memory.process.fits(bytes)) throw new ArenaFullError(bytes);
 }
 
 /** Returns argument `i` as an integer, which need not be exact beyond 2^53. */

@@ -77,7 +77,7 @@ export class Upkeep {
   #tidyAtMs = Infinity;
   /** The memory of the records of changed keys that have been applied. */
   #appliedBytes = 0;
-  /** Whether the process was above its goal when the step began, and whether it was above its closing mark. */
+  /** Whether the process was above its goal when the step began, and whether half of its reserve was used. */
   #isShort = false;
   #isFull = false;
 
@@ -152,7 +152,7 @@ export class Upkeep {
     if (!this.handover.isCurrent) this.#takeOver();
     this.#turn++;
     this.#isShort = control.memory.process.exceeds('goalBytes');
-    this.#isFull = this.#isShort && control.memory.process.exceeds('closingBytes');
+    this.#isFull = this.#isShort && control.memory.process.exceeds('criticalBytes');
     const isOutdated = keyspace.changedKeys.takeAll();
     if (clock.uptimeMs() > this.#tidyAtMs) {
       this.#tidyAtMs = Infinity;
