@@ -32,6 +32,8 @@ export class HttpClient {
   /** The memory that the body and the commands of the request take. */
   requestBytes = 0;
   readonly #host: HttpHost;
+  /** Whether a certificate has proved who the client is, and no password. */
+  #isCertified = false;
   #replies: Buffer[] = [];
   #missing = 0;
   #settle: () => void = () => {};
@@ -57,6 +59,7 @@ export class HttpClient {
     const isAnybodyLetIn = access.defaultUser.isOn && access.defaultUser.needsNoPassword;
     if (login === undefined && certified === undefined && !isAnybodyLetIn) throw new HttpError(401, noAuth);
     const client = new HttpClient(host, below, login ?? { user: certified ?? 'default', password: '' }, names);
+    client.#isCertified = login === undefined && certified !== undefined;
     // Any password makes a client the default user if that needs none, and it is that user already.
     if (login === undefined || (login.user === 'default' && isAnybodyLetIn && certified === undefined)) return client;
     try {
@@ -72,6 +75,13 @@ export class HttpClient {
 
   get user(): string {
     return this.login.user;
+  }
+
+  /** Whether the same login would still be accepted. */
+  get isLoginValid(): boolean {
+    const user = this.#host.access.find(this.user);
+    if (user === undefined) return false;
+    return this.#isCertified ? user.isOn : user.accepts(Buffer.from(this.login.password, 'latin1'));
   }
 
   /** How long the other side may read nothing of a response; 0 for any time. */

@@ -33,6 +33,9 @@ const checks = new Map<string, (host: HttpHost, query: string) => Promise<string
   ['/health/live', ({ stuckShards }) => Promise.resolve(stuckShards.areAny ? 'the node is stuck' : '')],
 ]);
 const defectLine = "An internal error ended a request over HTTP. Please report this line as a bug";
+const loginAdvice =
+  'You are not logged in: the user or the password is missing or wrong. Reload the page to try again.\n' +
+  'With requirepass the user is "default".';
 const missingHeader = 'ERR commands need a header such as Authorization: Bearer PASSWORD, with any word if there is no password';
 
 export class HttpDoor {
@@ -198,6 +201,17 @@ function refuse(response: ServerResponse, { status, message }: HttpError): void 
   // A browser answers Basic with a dialog, and meanwhile leaves the page's script waiting as if the node were dead.
   const challenge = response.req.url!.startsWith('/page/') ? 'Bearer' : 'Basic realm="Tessera", charset="UTF-8"';
   const login = status === 401 ? { 'WWW-Authenticate': challenge } : {};
-  response.writeHead(status, { 'Content-Type': 'application/json', ...login, ...(response.req.complete ? {} : { Connection: 'close' }) });
-  response.end(JSON.stringify({ error: message }));
+  const headers = { ...login, ...(response.req.complete ? {} : { Connection: 'close' }) };
+  if (opensPage(response.req)) {
+    response.writeHead(status, { 'Content-Type': 'text/plain; charset=utf-8', ...headers });
+    response.end(`${status === 401 ? loginAdvice : `Tessera refuses the page. It says: ${message}`}\n`);
+  } else {
+    response.writeHead(status, { 'Content-Type': 'application/json', ...headers });
+    response.end(JSON.stringify({ error: message }));
+  }
+}
+
+/** Whether a browser asks for the live page, and so shows the response to a person. */
+function opensPage({ method, url, headers }: IncomingMessage): boolean {
+  return method === 'GET' && splitUrl(url!)[0] === '/' && headers.accept?.includes('text/html') === true;
 }

@@ -189,6 +189,9 @@ export class Collector {
       ...Object.fromEntries(Object.entries({ ...parts, ...named }).filter(([part]) => may(part))),
       ...(may('figures') ? { problems: merged(problems, seen?.problems ?? []) } : {}),
       cluster: seen?.picture,
+      user: login.user,
+      isRestricted: this.#host.access.find(login.user)?.isRestricted !== false,
+      isWitness: this.#host.config.values.witness,
       isMember: members !== undefined,
       databaseCount: members === undefined ? this.#host.config.values.databases : 1,
       // The page reads everything anew when one of these changes.

@@ -41,7 +41,7 @@ export class LivePage {
     return true;
   }
 
-  /** Sends the figures of each second to a viewer, who stays a client of the door until one side goes. */
+  /** Sends the figures of each second to a viewer, who stays a client until one side goes or the login is revoked. */
   async sendFigures(client: HttpClient, response: ServerResponse): Promise<void> {
     response.writeHead(200, { 'Content-Type': 'text/event-stream' });
     response.flushHeaders();
@@ -49,7 +49,8 @@ export class LivePage {
       login: client.login,
       // A viewer that is slow to read misses some.
       send: (json) => {
-        if (response.writableNeedDrain) return false;
+        if (!client.isLoginValid) client.close();
+        if (client.socket.destroyed || response.writableNeedDrain) return false;
         response.write(`data: ${json}\n\n`);
         return true;
       },

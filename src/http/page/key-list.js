@@ -13,7 +13,7 @@ import { asOfNow, count, counted, longTime, size } from './units.js';
  * @typedef {{ db: number, match: string, type: string }} Query
  */
 
-const titles = ['Key', 'Type>', 'TTL>', 'Size>'];
+const titles = ['Key', 'Type>', 'TTL>', 'Memory>'];
 /** A search pauses when it has found so many more keys. */
 const keysAtOnce = 2000;
 const scanCount = 1000;

@@ -29,10 +29,13 @@ export async function showKey(key, frame) {
     if (type instanceof Error) throw type;
     if (String(type) === 'none') throw new Error('There is no such key. It may have expired or been deleted.');
     const target = { db, node };
-    const [ms, bytes] = await Promise.all([['PTTL'], ['MEMORY', 'USAGE']].map((words) => call(target, ...words, name).then(Number, () => Number.NaN)));
+    const questions = [['PTTL', name], ['MEMORY', 'USAGE', name], ['MEMORY', 'USAGE', name, 'UNCOMPRESSED']];
+    const [ms, bytes, plainBytes] = await Promise.all(
+      questions.map((words) => call(target, ...words).then(Number, () => Number.NaN)));
     const here = frame.cluster?.members.find((/** @type {any} */ { flags }) => flags.includes('myself'));
     const facts = [
-      typeName(String(type)), bytes && size(bytes), ms === -1 && 'no TTL', ms >= 0 && `expires in ${longTime(ms / 1000)} (${count(ms)} ms)`,
+      typeName(String(type)), bytes && memoryText(bytes, plainBytes, frame.isRestricted),
+      ms === -1 && 'no TTL', ms >= 0 && `expires in ${longTime(ms / 1000)} (${count(ms)} ms)`,
       db !== 0 && `database ${db}`, (node || here) && `on ${node || nameOf(here)}`, asOfNow(),
     ];
     const actions = make('div', { class: 'actions' }, button('Reload', reload));
@@ -42,7 +45,7 @@ export async function showKey(key, frame) {
     };
     actions.append(...await changeButtons(key, ms, change));
     place.append(note(facts.filter((fact) => fact).join(' · ')), actions, outcome);
-    place.append(...await drawValue(String(type), { target, name, bytes }));
+    place.append(...await drawValue(String(type), { target, name, bytes: plainBytes || bytes }));
   } catch (error) {
     place.append(failure(error));
   }
@@ -52,6 +55,16 @@ export async function showKey(key, frame) {
   if (takesFocus) title.focus();
   // On a narrow screen the value stands below the list.
   title.scrollIntoView({ block: 'nearest' });
+}
+
+/**
+ * @param {number} bytes
+ * @param {number} plainBytes
+ * @param {boolean} isRestricted such a user is told only the size without compression
+ */
+function memoryText(bytes, plainBytes, isRestricted) {
+  if (isRestricted) return `${size(bytes)} before any compression`;
+  return `${size(bytes)} in memory${plainBytes > bytes ? `, compressed from ${size(plainBytes)}` : ''}`;
 }
 
 /**

@@ -3,11 +3,24 @@
 const { promise: hasCome, resolve } = Promise.withResolvers();
 /** @type {any} */
 let latest;
+const frames = new EventTarget();
 
 /** @param {any} frame */
 export function keepFrame(frame) {
   latest = frame;
   resolve(undefined);
+  frames.dispatchEvent(new Event('frame'));
+}
+
+/**
+ * Resolves when the next frame has come. Rejects with the signal's reason.
+ * @param {AbortSignal} signal
+ */
+export function nextFrame(signal) {
+  return new Promise((onFrame, reject) => {
+    frames.addEventListener('frame', onFrame, { once: true, signal });
+    signal.addEventListener('abort', () => reject(signal.reason));
+  });
 }
 
 /** Resolves with the latest frame, once there is one. */

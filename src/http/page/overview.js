@@ -7,7 +7,7 @@ import { drawGroup, roleIn } from './group.js';
 import { keyLink } from './route.js';
 import { showTiles } from './tiles.js';
 import { typeName } from './types.js';
-import { count, counted, longTime, percent, rate, shortTime, size } from './units.js';
+import { count, counted, longTime, memorySentence, percent, rate, shortTime, size } from './units.js';
 import { drawWaits } from './waits.js';
 
 const kinds = 6;
@@ -66,11 +66,11 @@ function drawDatabases(databases) {
   ]))];
 }
 
-/** @param {{ shards: any[], memory: any }} figures */
-function drawShards({ shards, memory }) {
+/** @param {{ shards: any[], memory: any, point: any }} figures */
+function drawShards({ shards, memory, point }) {
   const most = Math.max(1, ...shards.map(({ usedBytes }) => usedBytes));
   const rows = shards.map(({ usedBytes, keys }, i) => ({ name: `Shard ${i}`, share: usedBytes / most, text: `${size(usedBytes)}, ${counted(keys, 'key')}` }));
-  return [make('h3', {}, 'Shards'), bars(rows, false), note(`The process takes ${size(memory.processBytes)} in all.`)];
+  return [make('h3', {}, 'Shards'), bars(rows, false), note(memorySentence(point.usedBytes, memory.processBytes))];
 }
 
 /** @param {any[]} commands */

@@ -1,10 +1,12 @@
 /** Begins the page: takes in the figures that the node sends each second, and changes between the views. */
+import { exact } from './bytes.js';
 import { showClients } from './clients.js';
 import { prepareConsole, showConsole } from './console.js';
 import { keepContact } from './contact.js';
 import { byId, make, show } from './elements.js';
 import { roleIn } from './group.js';
 import { showIndexes } from './indexes.js';
+import { withdrawSweep } from './key-sweep.js';
 import { prepareKeys, showKeys } from './keys.js';
 import { keepFrame } from './live.js';
 import { showOverview } from './overview.js';
@@ -24,7 +26,8 @@ const views = { overview: () => undefined, keys: showKeys, clients: showClients,
 let nodeName = location.host;
 let shownView = '';
 /**
- * Tells the node's process and whether it serves; '' without contact. What was read before this has changed is old.
+ * Tells the node's process, whether it serves, and the user; '' without contact. What was read before this has changed
+ * is old.
  * @type {string | undefined}
  */
 let era;
@@ -34,6 +37,8 @@ function takeNews(news) {
   document.body.classList.toggle('stale', news.kind !== 'frame');
   if (news.kind !== 'frame') {
     era = '';
+    withdrawSweep();
+    if (news.kind === 'logged-out') show(byId('user'), []);
     showState([problemOf(news)]);
     return;
   }
@@ -43,11 +48,14 @@ function takeNews(news) {
     ?? [{ level: 'unknown', summary: 'your user may not see the state of the node', detail: 'That needs INFO.' }];
   keepFrame(frame);
   if (frame.figures !== undefined) showNode(frame.figures.node, roleIn(frame.figures.group));
+  show(byId('user'), [new Text('user '), exact(frame.user)]);
   showState(problems);
   showOverview(frame);
   const before = era;
-  era = `${frame.process} ${frame.isServing}`;
-  if (before !== undefined && before !== era) views[shownView]?.(true);
+  era = `${frame.process} ${frame.isServing} ${frame.user}`;
+  if (before === undefined || before === era) return;
+  withdrawSweep();
+  views[shownView]?.(true);
 }
 
 /**

@@ -5,7 +5,7 @@ import { indexSizes } from './indexes.js';
 import { latestFrame } from './live.js';
 import { call, lackOfRight } from './redis.js';
 import { addressOf, currentRoute } from './route.js';
-import { count, counted, percent, size } from './units.js';
+import { count, counted, memorySentence, percent, size } from './units.js';
 
 /**
  * @typedef {{ keyCount: number, bytes: number, persistentBytes: number, idleBytes: number }} Usage as in observe/prefixes/report.ts
@@ -22,6 +22,10 @@ let measured;
 /** @param {boolean} readsAnew */
 export async function showPrefixes(readsAnew) {
   const view = byId('prefixes');
+  if ((await latestFrame()).isWitness) {
+    view.replaceChildren(make('section', {}, note('This node is a witness, and holds no data.')));
+    return;
+  }
   const address = location.hash;
   const { db, under = '*' } = currentRoute().options;
   if (readsAnew || measured === undefined || measured.db !== db) {
@@ -43,7 +47,29 @@ async function measure(db) {
   const lack = await lackOfRight('MEMORY', 'PREFIXES');
   if (lack !== undefined) throw new Error(lack);
   const reply = await call({ db: 0, node: '' }, 'MEMORY', 'PREFIXES', ...(db === undefined ? [] : ['DB', db]));
-  return { ...JSON.parse(reply), time: new Date().toLocaleTimeString(), indexes: await indexSizes().catch(() => []) };
+  const [totals, indexes] = await Promise.all([readTotals(), indexSizes().catch(() => [])]);
+  return { ...JSON.parse(reply), time: new Date().toLocaleTimeString(), totals, indexes };
+}
+
+/** Resolves with the memory of the node's data and of its process; undefined if the user may not know them. */
+async function readTotals() {
+  if ((await latestFrame()).figures === undefined) return undefined;
+  const info = await call({ db: 0, node: '' }, 'INFO', 'memory');
+  const field = (/** @type {string} */ name) => Number(new RegExp(`^${name}:(\\d+)`, 'm').exec(info)?.[1]);
+  return { usedBytes: field('used_memory'), processBytes: field('used_memory_rss') };
+}
+
+/**
+ * Says how the sum of all keys relates to the figures of the overview.
+ * @param {{ bytes: number, totals?: { usedBytes: number, processBytes: number } }} report
+ * @param {boolean} isRestricted
+ */
+function drawTotals({ bytes, totals }, isRestricted) {
+  if (isRestricted) return [note('These are the keys that your user may read, before any compression.')];
+  if (totals === undefined) return [];
+  const { usedBytes, processBytes } = totals;
+  const rest = `Hash tables and other overhead add ${size(Math.max(0, usedBytes - bytes))} to the keys.`;
+  return [note(`${rest} ${memorySentence(usedBytes, processBytes)}`)];
 }
 
 /**
@@ -52,7 +78,7 @@ async function measure(db) {
  * @param {string | undefined} db
  * @param {any} frame
  */
-function drawReport(report, under, db, { figures, isMember }) {
+function drawReport(report, under, db, { figures, isMember, isRestricted }) {
   const root = { ...report, pattern: '*', children: report.prefixes };
   const path = pathTo(root, under) ?? [root];
   const opened = path.at(-1) ?? root;
@@ -64,6 +90,7 @@ function drawReport(report, under, db, { figures, isMember }) {
   return [
     make('h2', {}, make('a', { href: addressOf('prefixes', { db }) }, title), ...steps),
     make('p', {}, `${size(opened.bytes)} in ${counted(opened.keyCount, 'key')}${isMember ? ' on this node' : ''}, at ${report.time}.`),
+    ...(isRestricted || (opened === root && db === undefined) ? drawTotals(report, isRestricted) : []),
     ...(opened.keyCount === 0 ? [] : [drawLevel(opened, db, 1), drawTable(opened, db)]),
     note(`Shares are of bytes. Idle means not used for an hour.${report.isExact ? '' : ' Prefixes are estimated from a sample.'}`),
     ...(used.some((each) => each !== '0') ? [note('Database:', ...choices)] : []),

@@ -78,3 +78,12 @@ export function asOfNow() {
 export function clockTime(ms, spanMs) {
   return new Date(ms).toTimeString().slice(0, spanMs > 600_000 ? 5 : 8);
 }
+
+/**
+ * Tells the node's two totals of memory, in the same words for every view.
+ * @param {number} usedBytes
+ * @param {number} processBytes
+ */
+export function memorySentence(usedBytes, processBytes) {
+  return `The data takes ${size(usedBytes)} in all, and the process ${size(processBytes)} with its code and buffers.`;
+}

@@ -2,15 +2,16 @@
 import { bytesOf } from './bytes.js';
 import { seriesChart } from './charts.js';
 import { button, failure, make, note, reasonOf, table } from './elements.js';
-import { call, follow } from './redis.js';
-import { size } from './units.js';
+import { call, follow, mayExecute } from './redis.js';
+import { longTime, size } from './units.js';
 import { cell, factTable, pagedBytes, pagedTable, pairsOf } from './value-parts.js';
 
 /**
  * @typedef {object} Value
  * @property {(command: string, ...words: (string | number | bigint)[]) => Promise<any>} ask executes a command with the key as its first argument
  * @property {(command: string, names: string[]) => Promise<any[]>} askEach executes it for each of the names
- * @property {number} bytes the key's memory; NaN if that is not known
+ * @property {(command: string, ...words: (string | number)[]) => Promise<boolean>} mayAsk tells if the user may do so
+ * @property {number} bytes the key's memory without compression; NaN if that is not known
  */
 
 const pageLength = 100;
@@ -32,8 +33,18 @@ const readers = {
   zset: async ({ ask }) => byIndex(['Member', 'Score>'], await ask('ZCARD'), async (first, last) => (
     pairsOf(await ask('ZRANGE', first, last, 'WITHSCORES')).map((pair) => pair.map(cell)))),
 
-  hash: async ({ ask }) => byScan(['Field', 'Value'], await ask('HLEN'), (cursor) => ask('HSCAN', cursor, 'COUNT', pageLength),
-    (found) => pairsOf(found).map((pair) => pair.map(cell))),
+  hash: async ({ ask, mayAsk }) => {
+    const showsTtls = await mayAsk('HPTTL', 'FIELDS', 1, '');
+    const scan = (/** @type {string} */ cursor) => ask('HSCAN', cursor, 'COUNT', pageLength);
+    return byScan(['Field', 'Value'], await ask('HLEN'), scan, async (found) => {
+      const pairs = pairsOf(found);
+      const fields = pairs.map(([field]) => field);
+      // An older Redis in the cluster does not know the command.
+      const ttls = showsTtls && fields.length > 0
+        ? await ask('HPTTL', 'FIELDS', fields.length, ...fields).catch(() => []) : [];
+      return pairs.map(([field, value], i) => [fieldCell(field, Number(ttls[i])), cell(value)]);
+    });
+  },
 
   set: async ({ ask }) => byScan(['Member'], await ask('SCARD'), (cursor) => ask('SSCAN', cursor, 'COUNT', pageLength),
     (found) => found.map((member) => [cell(member)])),
@@ -110,6 +121,7 @@ export async function drawValue(type, { target, name, bytes }) {
   const value = {
     bytes,
     ask: (command, ...words) => call(target, command, name, ...words),
+    mayAsk: (command, ...words) => mayExecute(target.db, [command, name, ...words]),
     askEach: async (command, names) => {
       const replies = names.length === 0 ? [] : (await follow(target, names.map((one) => [command, name, one]))).replies;
       const error = replies.find((reply) => reply instanceof Error);
@@ -157,6 +169,15 @@ async function whole({ ask, bytes }, command) {
   const question = note(`${command} reads the whole value${bytes > 0 ? ` of ${size(bytes)}` : ''}, and its shard waits meanwhile. `);
   question.append(button('Read it', async () => question.replaceWith(...await read().catch((error) => [failure(error)]))));
   return [question];
+}
+
+/**
+ * @param {string} field
+ * @param {number} ttlMs negative or NaN if it has none
+ */
+function fieldCell(field, ttlMs) {
+  if (!(ttlMs >= 0)) return cell(field);
+  return make('span', {}, cell(field), make('span', { class: 'quiet' }, ` expires in ${longTime(ttlMs / 1000)}`));
 }
 
 /** @param {string[]} fields names and values */

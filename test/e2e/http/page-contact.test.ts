@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { TestServer } from '../../../src/testing/test-server.ts';
 import { chromium, Page } from '../../support/browser.ts';
+import { ask } from '../../support/http-request.ts';
 import { pageCommands } from '../../support/live-frames.ts';
 import { RespClient } from '../../support/resp-client.ts';
 import { until } from '../../support/until.ts';
@@ -28,6 +29,11 @@ async function click(selector: string, text: string): Promise<void> {
   await page.evaluate(`${all(selector)}.find((one) => one.innerText.includes(${JSON.stringify(text)})).click()`);
 }
 
+async function bodyFor(accept: string): Promise<string> {
+  const headers = { accept, authorization: `Basic ${btoa('default:wrong')}` };
+  return (await ask(server.httpPort, '/', { headers })).body;
+}
+
 describe.runIf(chromium !== undefined)('the live page', () => {
   beforeAll(async () => {
     server = await TestServer.start({ shards: 1, requirepass: 'secret', 'latency-target': 0, appendonly: 'yes' });
@@ -44,6 +50,11 @@ describe.runIf(chromium !== undefined)('the live page', () => {
     await shows('#found', '2 keys.');
     await shows('#state', 'All is well.');
     expect(await server.command('ACL', 'LOG')).toEqual([]);
+  });
+
+  test('is refused in a sentence for a wrong password, while programs get JSON', async () => {
+    expect(await bodyFor('text/html,*/*')).toMatch(/^You are not logged in: /);
+    expect(JSON.parse(await bodyFor('*/*'))).toEqual({ error: expect.stringContaining('WRONGPASS') });
   });
 
   test('reads a key again each time that it is opened', async () => {
@@ -127,6 +138,59 @@ describe.runIf(chromium !== undefined)('the live page', () => {
     await shows('#state', 'min-replicas-to-write');
     await server.command('CONFIG', 'SET', 'min-replicas-to-write', '0');
     for (let count = 1; count < 6; count++) await page.closeTab();
+  });
+
+  test('deletes only the keys that it has counted', async () => {
+    await run(0, 'MSET old:1 v old:2 v');
+    await go('#keys?match=old:*');
+    await click('#sweep button', 'delete or expire');
+    await shows('#sweep', '2 keys like old:*');
+    await run(0, 'SET old:late v');
+    await click('#sweep button', 'Delete 2 keys');
+    await shows('#sweep', '2 keys deleted.');
+    expect(await server.command('KEYS', 'old:*')).toEqual(['old:late']);
+  });
+
+  test('withdraws the offer to delete at a restart, also behind another view', async () => {
+    await click('#sweep button', 'delete or expire');
+    await shows('#sweep', 'Delete 1 key');
+    await page.evaluate(`void (window.stale = ${all('#sweep .danger')}[0])`);
+    await go('#overview');
+    await server.kill();
+    // This click comes before the page has noticed anything, or just after.
+    await page.evaluate('stale.click()');
+    await server.restart();
+    await shows('#sweep', 'restarted or was out of reach');
+    await shows('#state', 'All is well.');
+    await go('#keys?match=old:*');
+    await click('#sweep button', 'delete or expire');
+    await shows('#sweep', 'Delete 1 key');
+    await server.kill();
+    await server.restart();
+    await shows('#sweep', 'Count the keys again.');
+    expect(await textsOf('#sweep .danger')).toEqual([]);
+    expect(await server.command('DEL', 'old:late')).toBe(1);
+    await shows('#state', 'All is well.');
+  });
+
+  test.each([
+    ['is switched off', 'off'],
+    ['gets another password', 'resetpass >other'],
+  ])('names its user, and gets no more figures when that %s', async (_, rules) => {
+    await run(0, 'ACL SETUSER bob reset on >pw ~* +@all');
+    await page.openTab(urlOf('bob:pw'), ...size);
+    await shows('#user', 'user bob');
+    await run(0, 'ACL SETUSER bob >second -debug');
+    await shows('#events', 'ACL SETUSER');
+    expect(await isGrey('#overview')).toBe(false);
+    await run(0, `ACL SETUSER bob ${rules}`);
+    await shows('#state', 'You are not logged in.');
+    expect([await textOf('#user'), await isGrey('#overview')]).toEqual(['', true]);
+    expect(await server.command('CLIENT', 'LIST')).not.toContain('user=bob');
+    await page.closeTab();
+    await page.openTab(urlOf('default:secret'), ...size);
+    await shows('#user', 'user default');
+    await page.closeTab();
   });
 
   test('offers a user only what that user may do, and is denied nothing', async () => {
