@@ -228,7 +228,13 @@ export class Executor {
     if (assertsAll && !this.#hasParts) assertHeldDataStays(call, removals);
     const { stats } = this.#shard;
     if (call.failed) stats.countFailed(call.id);
-    if (changeMark.isSet && !this.#hasParts) stats.f64[Counter.changes]! += changeCountOf(call);
+    if (changeMark.isSet && !this.#hasParts) {
+      const count = changeCountOf(call);
+      stats.f64[Counter.changes]! += count;
+      // A read changes data too when it finds a key expired.
+      const isWrite = count > 0 && (flagsOf[call.id]! & CommandFlag.write) !== 0;
+      if (isWrite && !call.noTouch && !this.#accounting.isInternal) stats.countWrite(call.db);
+    }
     const replyBytes = this.#stream.written(this.#reply) - written;
     if (this.#looksAtSizes || (replyBytes > maxRingCommandBytes && !this.#accounting.isInternal)) {
       reportIfLarge(call, this.#stream.isPostponed ? -1 : replyBytes, this.#shard.onLarge);

@@ -172,7 +172,7 @@ describe.each(hasRedis() ? ['redis', ...longOnly('tessera')] : ['tessera'])('fro
     await run(to, ['SET order new']);
     const count = await to.call('DBSIZE');
     await run(from, ['FLUSHDB', 'SET order old']);
-    await following.says(/has executed FLUSHDB. Clients may have switched, so the target is left as it is/);
+    await following.says(options.length === 0 ? /a client has written/ : /FLUSHDB. Clients may have switched, so the target is left/);
     expect((await following.interrupt()).code).toBe(1);
     expect([await to.call('GET', 'order'), await to.call('DBSIZE')]).toEqual(['new', count]);
   });
@@ -226,7 +226,7 @@ describe.runIf(isLong)('what must not pass as a success', () => {
     expect(output).toMatch(/evicts keys[^]*clients can switch[^]*All changes so far were copied\. The target has evicted \d+ keys/);
     const following = new Following([urlOf(source), urlOf(target), '--until-quiet', '4']);
     await following.says(/Copied/);
-    await run(to, ['DEL key:1']);
+    await run(to, ['CLIENT NO-TOUCH ON', 'DEL key:1', 'CLIENT NO-TOUCH OFF']);
     expect(await following.outcome).toMatchObject({ code: 1, errors: expect.stringContaining('lacks 1 key') });
   });
 

@@ -66,12 +66,28 @@ describe.each(hasRedis() ? ['redis', ...longOnly('tessera')] : ['tessera'])('fro
   test.each(['+@all', ...longOnly('+@all -@read +dump +pexpiretime')])('a command on an expired key does no harm, with %s', async (rules) => {
     await run(from, ['SET rate 1 EX 5000', 'HSET session a 1', 'EXPIRE session 5000']);
     const following = await inSync(await urlWith(rules));
-    await run(to, ['PEXPIRE rate 0', 'PEXPIRE session 0']);
+    // These stand for expiry, and so must not count as a client's writes.
+    await run(to, ['CLIENT NO-TOUCH ON', 'PEXPIRE rate 0', 'PEXPIRE session 0', 'CLIENT NO-TOUCH OFF']);
     await run(from, ['INCR rate', 'HSET session b 2']);
     await following.says(/can switch[^]*can switch/);
     expect(await to.call('TTL', 'rate')).toBeGreaterThan(0);
     await expectSameData();
     await following.end();
+  });
+
+  test.each([[[]], [['--scan']]])('it stops before it overwrites what a client writes, with %j', async (options) => {
+    await run(from, ['SET session old', 'SET brief 1 PX 3600000']);
+    const following = await inSync(urlOf(source), ...options);
+    // Reads, expiry and writes to another database do not stop it.
+    await run(to, ['CLIENT NO-TOUCH ON', 'PEXPIRE brief 1', 'CLIENT NO-TOUCH OFF']);
+    await until('the key has expired', async () => (await to.call('GET', 'brief')) === null);
+    await run(to, ['SELECT 7', 'SET other 1', 'DEL other', 'SELECT 0']);
+    await run(from, ['DEL brief']);
+    await following.says(/can switch[^]*can switch/);
+    await run(to, ['SET session new']);
+    await run(from, ['DEL session']);
+    await following.says(/a client has written to database 0|(can switch[^]*){3}/);
+    expect([await to.call('GET', 'session'), (await following.interrupt()).code]).toEqual(['new', 1]);
   });
 
   test('one EXPIRE does not have a busy key dumped in each round, and no command is lost or repeated', async () => {

@@ -6,6 +6,7 @@
  */
 import { formatAmount, formatCount, formatKeys, plural } from '../amounts.ts';
 import { CommandError } from '../usage.ts';
+import { ClientWrites } from './client-writes.ts';
 import type { Definitions } from './definitions.ts';
 import { EventFeed } from './event-feed.ts';
 import { Evictions } from './evictions.ts';
@@ -44,6 +45,7 @@ export class CopyRun {
   readonly #copier: KeyCopier;
   readonly #verifier: Verifier;
   #evictions: Evictions | undefined;
+  #clientWrites: ClientWrites | undefined;
   /** The feeds, with the database that each stream has selected. */
   #replicas: { readonly feed: ReplicaFeed; db: number }[] = [];
   readonly #listeners: EventFeed[] = [];
@@ -88,13 +90,21 @@ export class CopyRun {
   }
 
   async copyAll(): Promise<void> {
-    const { source, target, definitions } = this.#parts;
+    const { request, source, target, databases, definitions, progress } = this.#parts;
     this.#evictions = await Evictions.fromNow(target);
     await definitions.copyFunctions();
     await (this.#replicas.length > 0 ? this.#loadSnapshots() : this.#scan());
     await this.#writer.drain();
     clearInterval(this.#timer);
     await source.checkLayout();
+    // With --merge the target is meant to have other writers.
+    if (!request.follows || request.existingKeys === 'merge') return;
+    this.#clientWrites = await ClientWrites.fromNow(target, [...databases.values()], progress);
+  }
+
+  /** Throws CommandError if clients have begun to write to the target. */
+  async checkClients(): Promise<void> {
+    await this.#clientWrites?.expectNone();
   }
 
   /** Resolves with the number of keys that the target has evicted, where it may. Throws CommandError. */
@@ -144,6 +154,8 @@ export class CopyRun {
       this.#layoutDueMs = performance.now() + layoutCheckMs;
     }
     const infos = await source.infos('replication', 'keyspace');
+    // After the source's offsets are read, so that no change which came after a client's write is repeated.
+    await this.checkClients();
     const added = request.databases === undefined ? [...keyCountsOf(infos).keys()].find((db) => !databases.has(db)) : undefined;
     if (added !== undefined) throw new StartOver(`${source.name} has begun to use database ${added}`);
     if (this.#replay !== undefined) {
@@ -153,6 +165,7 @@ export class CopyRun {
     const repeated = this.#replay === undefined ? await this.#hearEvents() : await this.#repeatStreams(infos.map((info) => Number(info.get('master_repl_offset'))));
     const copied = this.#copier.changedCount;
     if (wrong !== undefined) this.#copier.noteChanges(wrong);
+    if (this.#copier.changedCount > 0) await this.checkClients();
     for (const [db, keys] of await this.#copier.copyChanged(this.#replay !== undefined)) {
       for (const key of keys) this.#verifier.noteChange(db, key);
     }

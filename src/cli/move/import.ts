@@ -107,8 +107,12 @@ export class Import {
     try {
       return await Promise.race([watched(work()), this.#abort.promise]).then(() => undefined);
     } catch (error) {
-      if (error instanceof StartOver && !this.#isToEnd) return error.message;
-      throw error;
+      if (!(error instanceof StartOver) || this.#isToEnd) throw error;
+      // The next run empties the target. One that has restarted or moved slots cannot tell of its clients.
+      await run.checkClients().catch((reason: unknown) => {
+        if (!(reason instanceof StartOver)) throw reason;
+      });
+      return error.message;
     } finally {
       this.#isFollowing = false;
       await run.close();
