@@ -37,6 +37,8 @@ export interface Settings {
   readonly users: readonly string[];
   /** The values by their names, as CONFIG GET gives them. */
   readonly directives: Readonly<Record<string, string>>;
+  /** The hash rules of passwords that `directives` lacks, by their directives (server/group/stored-passwords.ts). */
+  readonly passwordHashes?: Readonly<Record<string, string>> | undefined;
   /**
    * The digests of the items that were last taken from files, and the number of changes so far. Old files lack both.
    */
@@ -213,6 +215,7 @@ const isSettings = shaped<Settings>({
   stamp: (value) => isText(value) && value !== '', key: isText, nextKey: isTextOrAbsent, formerKey: isTextOrAbsent,
   users: isLines, directives: (value) => isObject(value) && Object.values(value).every(isLine),
   declared: isDigestsOrAbsent, revision: isNumberOrAbsent, defaultsVersion: isNumberOrAbsent,
+  passwordHashes: (value) => value === undefined || (isObject(value) && Object.values(value).every(isLine)),
   cutoffs: (value) => value === undefined || isCutoffs(value),
   retired: (value) => value === undefined || isLines(value),
 });

@@ -23,6 +23,7 @@ import {
 } from '../settings/items.ts';
 import { retiredAfter } from '../settings/logins.ts';
 import { changeItems, runningItems, setDirectives } from '../settings/running-items.ts';
+import { directivesOf, withHashes, withoutStandIns } from './stored-passwords.ts';
 
 export interface SettingsHost {
   readonly config: Config;
@@ -101,7 +102,7 @@ export class GroupSettings {
   async after(former: Settings, execute: () => Promise<unknown>): Promise<Settings> {
     if (!this.lacksPassword) return await execute().then(() => this.current(former));
     const own = changesTo(runningItems(this.#host), [...passwordDirectives, defaultPasswords]);
-    const [standIn, second] = [randomHexId(), unescaped(former.directives['requirepass-second'] ?? '')];
+    const [standIn, second] = [randomHexId(), unescaped(directivesOf(former)['requirepass-second'] ?? '')];
     let next = former;
     try {
       await changeItems(this.#host, new Map([
@@ -125,15 +126,18 @@ export class GroupSettings {
     const shared = this.#host.config.configGet(groupWideNames)
       .filter(([name, text]) => former === undefined || this.#unshared.get(name) !== text)
       .map(([name, text]) => [name, escaped(byteText(text))] as const);
-    const directives = { ...former?.directives, ...Object.fromEntries(shared), ...overrides };
+    const values = withoutStandIns({
+      directives: { ...former?.directives, ...Object.fromEntries(shared), ...overrides },
+      passwordHashes: former?.passwordHashes,
+    });
     const digests = former === undefined ? this.declared ?? this.#ownFiles() : this.declared;
     const declared = digests && escapedNames(digests);
     const formerUsers = itemsOfUsers(former?.users.map(unescaped) ?? []);
     const retired = retiredAfter(this.retired, formerUsers, itemsOfUsers(lines));
-    const content = { users, directives, declared, retired, revision: this.revision ?? 0 };
+    const content = { users, ...values, declared, retired, revision: this.revision ?? 0 };
     if (former === undefined) return { stamp: newStamp(), key: randomHexId(), defaultsVersion, ...content };
-    const before = JSON.stringify([former.users, former.directives, former.declared, former.revision]);
-    if (JSON.stringify([users, directives, declared, this.revision]) === before) return former;
+    const before = JSON.stringify([former.users, comparable(former), former.declared, former.revision]);
+    if (JSON.stringify([users, comparable(values), declared, this.revision]) === before) return former;
     const revision = (this.revision ?? 0) + 1;
     const kept = new Set(users.flatMap(passwordsOf));
     const hasLostPassword = former.users.flatMap(passwordsOf).some((password) => !kept.has(password));
@@ -151,7 +155,8 @@ export class GroupSettings {
     if (settings === undefined) {
       logger.notice('Each member has its own users and directives from now on');
     } else {
-      const directives = await this.#setDirectives(settings.directives);
+      const known = this.#host.config.configGet(passwordDirectives).map(([, text]) => byteText(text));
+      const directives = await this.#setDirectives(directivesOf(settings, known));
       const { changed, errors } = access.become(settings.users.map(unescaped));
       for (const error of errors) logger.warning(`One of the group's users cannot be made here: ${error}`);
       // The default user takes the group's passwords even if its line has a rule that this release does not know.
@@ -210,15 +215,21 @@ export function withPresentDefaults(settings: Settings): Settings {
   return { ...settings, stamp: newStamp(), directives, defaultsVersion };
 }
 
+/** Returns the directives in one form, whether their passwords are known or not. */
+function comparable(settings: Pick<Settings, 'directives' | 'passwordHashes'>): unknown {
+  return Object.entries(directivesOf(withHashes(settings))).toSorted(([one], [other]) => (one < other ? -1 : 1));
+}
+
 function isOpen({ directives, users }: Settings): boolean {
   return directives['requirepass'] === '' && users.flatMap(passwordsOf).includes('default nopass');
 }
 
 function withPasswordOf(own: Settings, settings: Settings): Settings {
   const hashes = own.users.find(isDefault)!.split(' ').filter((rule) => rule.startsWith('#'));
+  const passwords = directivesOf(own);
   return {
     ...settings,
-    directives: { ...settings.directives, requirepass: own.directives['requirepass']!, 'requirepass-second': own.directives['requirepass-second']! },
+    directives: { ...settings.directives, requirepass: passwords['requirepass']!, 'requirepass-second': passwords['requirepass-second']! },
     users: settings.users.map((line) => (isDefault(line) ? line.replace(' nopass', ['', ...hashes].join(' ')) : line)),
   };
 }

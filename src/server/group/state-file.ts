@@ -8,8 +8,9 @@ import { checksumOfText } from '../../persistence/checksums.ts';
 import { diskFiles } from '../../persistence/files.ts';
 import { readTextFile } from '../../persistence/text-file.ts';
 import { damagedName } from '../persistence/damaged-files.ts';
+import { withHashes } from './stored-passwords.ts';
 
-/** The roster may have passwords, so only the server's own user can read the file. */
+/** The roster has the members' key and the hashes of passwords, so only the server's own user can read the file. */
 export const privateFile = { mode: 0o600 };
 
 export function stateFilePath(values: ConfigValues): string {
@@ -40,7 +41,9 @@ export function moveAsideIfDamaged(values: ConfigValues, logger: Logger, nowMs: 
 }
 
 export function printStateFile(name: string, kept: Kept): string {
-  const state: StateFile = { format: 1, name, ...kept };
+  const { settings } = kept.roster;
+  const roster = settings === undefined ? kept.roster : { ...kept.roster, settings: withHashes(settings) };
+  const state: StateFile = { format: 1, name, ...kept, roster };
   const checksum = checksumOfText(JSON.stringify(state));
   return `${JSON.stringify({ checksum, ...state }, undefined, 2)}\n`;
 }
