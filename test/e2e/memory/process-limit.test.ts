@@ -61,7 +61,7 @@ describe.runIf(memoryReturn() !== undefined)('within its limit', () => {
   test('a full server refuses writes, and still reads and saves', async () => {
     const [server, client] = await start({ 'value-compression': 'no' });
     expect(String(await client.callRaw('SETRANGE', 'large', 400 * MB, 'x'))).toMatch(/^-OOM/);
-    const script = "for i = 1, 1000 do redis.call('SETRANGE', i, 1e6, 'x') end";
+    const script = "redis.call('SETRANGE', 'large', 4e8, 'x')";
     expect(String(await client.callRaw('EVAL', script, 0))).toMatch(/^-OOM/);
     await client.call('FLUSHALL');
     expect(await fill(client, 20_000, limitBytes)).toBeGreaterThan(0);
