@@ -1,7 +1,9 @@
 /** The way into a rehearsal, whose code is loaded only if there is one. */
 import { flushCompileCache } from 'node:module';
 import { performance } from 'node:perf_hooks';
+import { trimAllocator } from '../../base/large-garbage.ts';
 import type { Logger } from '../../base/logger.ts';
+import { shrinkHeap } from '../../base/thread-start.ts';
 import type { Door } from '../../door/door.ts';
 import { IdleTime } from './idle-time.ts';
 import type { RehearsalLength } from './rehearsal-length.ts';
@@ -29,10 +31,16 @@ export async function rehearseFor(
     message = 'Warmed up further while idle';
     mayOpen.resolve();
   };
-  const idleTime = length.hasSequel && door && new IdleTime(door);
+  // The scratch clients need the commands' own names, which real ones must not have.
+  const idleTime = length.hasSequel && model.commandNames.size === 0 && door && new IdleTime(door);
   const sequel = idleTime && { begin: report, next: () => idleTime.next() };
   const ended = import('./rehearse.ts')
     .then(async ({ rehearse }) => report(await rehearse(model, length.passesMax, isOver, sequel)))
+    .then(async () => {
+      if (!idleTime || !(await idleTime.next())) return;
+      shrinkHeap();
+      trimAllocator();
+    })
     .catch((error: unknown) =>
       logger.warning('The warm-up has failed, so the first requests will be slower', { error }),
     );

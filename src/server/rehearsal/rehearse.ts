@@ -42,8 +42,8 @@ export interface Sequel {
  * bring the common path to V8's top tier (src/node-options.txt).
  */
 const passes = [6, 16, 64, 64, 256, 512];
-/** So many rounds bring the way of a script to the top tier. */
-const sequelRoundCount = 4000;
+/** So many rounds bring the way of a script's commands to the top tier. More would take too much memory for code. */
+const sequelRoundCount = 2000;
 const jobCount = 120;
 const clientCount = 10;
 const mixLength = 400;
@@ -60,8 +60,7 @@ export async function rehearse(
     const rehearsal = new Rehearsal(model, isOver);
     try {
       await rehearsal.run(passes.slice(0, passesMax));
-      // The scratch clients need the commands' own names, which real ones must not have.
-      if (sequel !== undefined && model.commandNames.size === 0) await rehearsal.goOn(sequel, () => follow(model));
+      if (sequel !== undefined) await rehearsal.goOn(sequel, () => follow(model));
     } finally {
       await rehearsal.close();
     }
