@@ -9,7 +9,16 @@ import { isLong } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import { ReplyError } from '../support/resp-reply.ts';
 import { connect, startRedis, startTessera } from '../support/start-server.ts';
+import { within } from '../support/until.ts';
 import { blocksOf, evaluate, hasTlsTools, Reader, rowsOf } from './reader.ts';
+
+/** Makes the certificates of tls.md for the hosts of the examples, and sets `TLS` for the commands. */
+async function makeCertificates(reader: Reader): Promise<void> {
+  const [certificates, , start] = blocksOf('docs/tls.md');
+  const addresses = [1, 2, 3, 4].map((host) => `IP:10.0.0.${host}`).join();
+  await reader.follow({ ...certificates!, text: certificates!.text.replace('IP:127.0.0.1', addresses) });
+  await reader.follow({ language: 'sh', text: /export TLS=.*/.exec(start!.text)![0] });
+}
 
 const hasCurl = spawnSync('curl', ['--version']).status === 0;
 
@@ -98,14 +107,16 @@ describe.runIf(isLong)('in the long run', { timeout: 600_000 }, () => {
     }
   });
 
-  test('forming.md: six nodes on three hosts with one configuration', async () => {
+  test.runIf(hasTlsTools)('forming.md: six nodes on three hosts with one configuration', async () => {
     await using reader = await Reader.withPorts([6379, 2]);
+    await makeCertificates(reader);
+    reader.write('/etc/tessera/tls.conf', blocksOf('docs/tls.md')[1]!.text);
     reader.write('/etc/tessera/cluster.conf', blocksOf('docs/forming.md')[0]!.text);
     for (const host of ['10.0.0.3', '10.0.0.1', '10.0.0.2']) {
-      await reader.run(`for port in 6379 6380; do mkdir -p /var/${host}/$port; tessera /etc/tessera/cluster.conf --port $port --dir /var/${host}/$port; done`, host);
+      await reader.run(`for port in 6379 6380; do mkdir -p /var/${host}/$port; tessera /etc/tessera/cluster.conf --tls-port $port --dir /var/${host}/$port; done`, host);
     }
-    await reader.waitFor('tessera cluster status db-0.db:6379', 'Cluster ok · all 16384 slots · 3 primaries, 3 replicas');
-    expect(await reader.run('tessera cluster rebalance db-0.db:6379 --dry-run')).not.toContain('a replica of');
+    await reader.waitFor('tessera cluster status db-0.db:6379 $TLS', 'Cluster ok · all 16384 slots · 3 primaries, 3 replicas');
+    expect(await reader.run('tessera cluster rebalance db-0.db:6379 --dry-run $TLS')).not.toContain('a replica of');
   });
 
   test('forming.md: six nodes on one machine', async () => {
@@ -149,7 +160,12 @@ describe.runIf(hasRedis())('with redis-cli', () => {
     await reader.waitFor('redis-cli INFO replication', 'role:master');
     expect(await reader.run('redis-cli INCR old')).toContain('3');
     expect(await reader.run('redis-cli -p 7000 INFO stats')).toContain('sync_full:0');
-    await redis.kill();
+
+    await reader.waitFor('redis-cli INFO replication', 'state=online');
+    await reader.run('redis-cli FAILOVER');
+    await reader.waitFor('redis-cli -p 7000 INFO replication', 'role:master');
+    await reader.run('redis-cli -p 7000 SADDEX members EX 100 MEMBERS 1 one');
+    await within('the old server has exited at a command that it lacks', redis.exited);
   });
 
   test.runIf(hasTlsTools)('tls.md: certificates, a server, a renewal, a user by certificate, and a group', async () => {
@@ -172,10 +188,12 @@ describe.runIf(hasRedis())('with redis-cli', () => {
     expect(await reader.run('redis-cli -p 7002 GET a')).toBe('"1"\n');
   });
 
-  test.runIf(isLong)('cluster.md: a cluster on several hosts', { timeout: 600_000 }, async () => {
+  test.runIf(isLong && hasTlsTools)('cluster.md: a cluster on several hosts', { timeout: 600_000 }, async () => {
     await using reader = await Reader.withPorts([6379, 2]);
     const [config, start, look, grow, shrink] = blocksOf('docs/cluster.md', 'A cluster on several hosts');
     const backUp = blocksOf('docs/backups.md', 'Single files').find(({ text }) => text.includes('cluster backup'));
+    await makeCertificates(reader);
+    reader.write('/etc/tessera/password', 'PASSWORD\n');
     reader.write('/etc/tessera/cluster.conf', config!.text);
     const startOn = (host: string): Promise<void> => reader.follow({ ...start!, text: start!.text.replaceAll('/var/lib/', `/var/lib/on-${host}/`) }, host);
     for (const host of ['10.0.0.1', '10.0.0.2', '10.0.0.3']) await startOn(host);
@@ -187,12 +205,12 @@ describe.runIf(hasRedis())('with redis-cli', () => {
 
     await reader.run('tessera --port 6379 --requirepass PASSWORD --cluster-enabled yes --cluster-seeds 10.0.1.1 --cluster-primaries 1', '10.0.1.1');
     await reader.waitFor('redis-cli -h 10.0.1.1 CLUSTER INFO', 'cluster_state:ok');
-    await reader.follow(backUp!);
+    await reader.follow({ ...backUp!, text: backUp!.text.replace('cluster backup', 'cluster backup $TLS') });
     expect(await reader.run('redis-cli -h 10.0.1.1 GET greeting')).toBe('"hello"\n');
     await reader.stopOn('10.0.1.1');
 
     // The plan is enough here, since test/fleet/first-day.test.ts carries out a restart.
-    expect(await reader.run('tessera cluster restart 10.0.0.1:6379 --dry-run')).toContain('Plan:');
-    expect(await reader.run('redis-cli -c -h 10.0.0.2 GET greeting')).toContain('"hello"');
+    expect(await reader.run('tessera cluster restart 10.0.0.1:6379 --dry-run $TLS')).toContain('Plan:');
+    expect(await reader.run('redis-cli $TLS -c -h 10.0.0.2 GET greeting')).toContain('"hello"');
   });
 });
