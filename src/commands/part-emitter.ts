@@ -6,6 +6,7 @@ import type { Keyspace } from '../keyspace/keyspace.ts';
 import { partBytes, partsEnd, readPart } from '../keyspace/value-parts.ts';
 import { stringBytes } from '../persistence/rdb/string-bytes.ts';
 import { emitBlessing } from './emit-blessing.ts';
+import { StreamParts } from './stream-parts.ts';
 
 const addingCommands: Readonly<Record<number, string>> = {
   [ValueType.list]: 'RPUSH', [ValueType.set]: 'SADD', [ValueType.hash]: 'HSET', [ValueType.zset]: 'ZADD',
@@ -34,8 +35,7 @@ export class PartEmitter {
     this.#db = db;
     this.#entry = entry;
     if (position === 0) this.#begin('DEL', 0);
-    const isString = typeOfKey(arena, entry) === ValueType.string;
-    const next = isString ? this.#emitBytes(position) : this.#emitElements(position);
+    const next = this.#emitPart(typeOfKey(arena, entry), position);
     if (next !== partsEnd) return next;
     const expiry = expiryOf(arena, entry);
     if (expiry !== 'none') {
@@ -44,6 +44,12 @@ export class PartEmitter {
     }
     if (isBlessed(arena, entry)) emitBlessing(this.#effects, db, this.#keyspace, entry);
     return next;
+  }
+
+  #emitPart(type: number, position: number): number {
+    if (type === ValueType.string) return this.#emitBytes(position);
+    if (type !== ValueType.stream) return this.#emitElements(position);
+    return new StreamParts(this.#effects, this.#db, this.#keyspace, this.#entry).emit(position);
   }
 
   #emitBytes(position: number): number {

@@ -1,12 +1,15 @@
 /**
  * Reads the elements of a large collection part by part. A position is a number below 2^32 that begins with 0, so any thread can go on from
- * it, as long as the collection does not change: an index, a rank counted from the last member, or a hash position.
+ * it, as long as the collection does not change: an index, a rank counted from the last member, a hash position, or
+ * the rank of a stream's node.
  */
 import { AddressList } from '../structures/address-list.ts';
 import { ListpackValue } from '../structures/listpack-value.ts';
 import { scanEnd } from '../structures/scan-end.ts';
+import { TreeCursor } from '../structures/tree-cursor.ts';
 import { typeOf, ValueType } from './entry.ts';
 import type { Keyspace } from './keyspace.ts';
+import { HeadWord } from './streams/stream-head.ts';
 
 /** The position behind the last part. */
 export const partsEnd = scanEnd;
@@ -23,6 +26,28 @@ export interface PartSink {
 
 const value = new ListpackValue();
 const records = new AddressList();
+
+const typesWithParts: readonly number[] = [ValueType.list, ValueType.set, ValueType.hash, ValueType.zset, ValueType.stream];
+
+/** Whether a value is of a type that has parts, and is neither on disk nor compressed as a whole. */
+export function isMadeOfElements({ arena }: Keyspace, entry: number): boolean {
+  return typesWithParts.includes(typeOf(arena, entry));
+}
+
+/** Visits the nodes of a part of a stream. Returns the position of the next part. */
+export function readNodes(keyspace: Keyspace, entry: number, position: number, visit: (node: number) => void): number {
+  const { arena, streams } = keyspace;
+  const head = streams.headOf(entry);
+  const count = streams.nodeCount(head);
+  const cursor = new TreeCursor(arena);
+  let rank = position;
+  for (let bytes = 0; rank < count && bytes < partBytes; rank++) {
+    cursor.moveTo(head * 2 + HeadWord.nodes, rank);
+    visit(cursor.ref);
+    bytes += streams.nodes.totalBytes(cursor.ref);
+  }
+  return rank < count ? rank : partsEnd;
+}
 
 /** Reads a part of a list, or of a set, hash or sorted set that is not compact. Returns the position of the next part. */
 export function readPart(keyspace: Keyspace, entry: number, position: number, sink: PartSink): number {

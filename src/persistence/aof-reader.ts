@@ -39,8 +39,6 @@ export class AofReader {
   largeKey: FoundKey | undefined;
   /** File offset of the item last read. */
   itemOffset = 0;
-  /** False for a reader that needs all words of every command. */
-  leavesLargeValues = true;
   protected readonly window: FileWindow;
 
   /** Reads the file at `path` in chunks of `chunkBytes`. Close it after use. */
@@ -144,7 +142,7 @@ export class AofReader {
     );
   }
 
-  #command(heldBytesMax = this.leavesLargeValues ? heldValueBytesMax : maxNumber): Item {
+  #command(heldBytesMax = heldValueBytesMax): Item {
     const argc = this.#number();
     if (argc < 1) this.#bad('a command has at least one argument');
     this.argc = argc;

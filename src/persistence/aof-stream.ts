@@ -301,11 +301,8 @@ export class AofStream {
     const path = this.#paths[fileIndex]!;
     const { chunkBytes } = this.#options;
     const reader = new AofReader(this.#files, path, chunkBytes);
-    const isRdb = RdbAofReader.begins(reader);
-    if (isRdb) reader.close();
-    const chosen = isRdb ? new RdbAofReader(this.#files, path, { leftOut: this.leftOut, chunkBytes }) : reader;
-    // The commands of other servers' files are executed as requests.
-    chosen.leavesLargeValues = this.#options.leftOut === undefined;
-    return chosen;
+    if (!RdbAofReader.begins(reader)) return reader;
+    reader.close();
+    return new RdbAofReader(this.#files, path, { leftOut: this.leftOut, chunkBytes });
   }
 }

@@ -37,6 +37,7 @@ export class RdbAofReader extends AofReader {
   constructor(files: Files, path: string, { leftOut, chunkBytes }: RdbAofOptions) {
     super(files, path, chunkBytes);
     this.#keys = new RdbFile(this.window, 'log', leftOut);
+    this.#keys.leavesLargeValues = true;
   }
 
   static begins(reader: AofReader): boolean {
@@ -44,7 +45,6 @@ export class RdbAofReader extends AofReader {
   }
 
   keyLoader(target: KeyTarget): KeyLoader {
-    this.#keys.leavesLargeValues = true;
     return new KeyLoader(this.#keys, this.window, target);
   }
 

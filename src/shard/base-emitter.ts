@@ -5,15 +5,11 @@ import type { Effects } from '../effects/effects.ts';
 import { emitEntry } from '../commands/emit-entry.ts';
 import { PartEmitter } from '../commands/part-emitter.ts';
 import { typeOf, ValueType } from '../keyspace/entry.ts';
-import { expandedBytes } from '../keyspace/expanded-bytes.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { commandsOfDefinitions, emitCommands } from '../persistence/rdb/index-definitions.ts';
 import { AddressList } from '../structures/address-list.ts';
 import { scanEnd } from '../structures/scan-end.ts';
 import { hasParts } from './key-walk.ts';
-
-/** A collection is written and replayed fastest as one effect, which has to be in memory whole. A larger one gets many. */
-const oneEffectBytesMax = 512 * 2 ** 20;
 
 export type NodeWide = Pick<Control, 'scripts' | 'definitions'>;
 
@@ -39,9 +35,6 @@ export function emitKeyspace(keyspace: Keyspace, effects: Effects): void {
 /** Emits all that makes a key. */
 export function emitAtOnce(effects: Effects, db: number, keyspace: Keyspace, entry: number): void {
   const isString = typeOf(keyspace.arena, entry) === ValueType.string;
-  if (!hasParts(keyspace, entry) || (!isString && expandedBytes(keyspace, entry) <= oneEffectBytesMax)) {
-    emitEntry(effects, db, keyspace, entry);
-    return;
-  }
-  new PartEmitter(keyspace, effects).emitAll(db, entry);
+  if (isString && hasParts(keyspace, entry)) new PartEmitter(keyspace, effects).emitAll(db, entry);
+  else emitEntry(effects, db, keyspace, entry);
 }

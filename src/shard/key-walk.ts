@@ -12,7 +12,7 @@ import { endWalk, isWalkOver, PartWord, readWalk, setWalk, type TapOptions, type
 import { fieldExpiryFlag, isOnDisk, typeOf, valueLength, ValueType } from '../keyspace/entry.ts';
 import { expandedBytes } from '../keyspace/expanded-bytes.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
-import { partsEnd } from '../keyspace/value-parts.ts';
+import { isMadeOfElements, partsEnd } from '../keyspace/value-parts.ts';
 import { mayGoCold } from '../persistence/cold-values.ts';
 import { AddressList } from '../structures/address-list.ts';
 import { scanEnd } from '../structures/scan-end.ts';
@@ -228,8 +228,7 @@ function isLarge(keyspace: Keyspace, entry: number): boolean {
   const { arena } = keyspace;
   const type = typeOf(arena, entry);
   if (type === ValueType.string) return valueLength(arena, entry) > wholeBytesMax;
-  const isCollection = type === ValueType.list || type === ValueType.set || type === ValueType.hash || type === ValueType.zset;
-  if (!isCollection || (arena.i32[entry * 2]! & fieldExpiryFlag) !== 0) return false;
+  if (!isMadeOfElements(keyspace, entry) || (arena.i32[entry * 2]! & fieldExpiryFlag) !== 0) return false;
   const kind = keyspace.kindOf(entry);
   // The compact forms are one block.
   const blockCount = kind.blockCount(entry);

@@ -106,7 +106,6 @@ const others: Record<string, readonly string[]> = {
     'set-aside syncEveryBytes',
     'file-pool threadAddressBytes',
     'movers trackedKeysMax',
-    'base-emitter oneEffectBytesMax',
     'compaction smallGainBytes',
     'audience releasedBytesMin',
     'broker largeContentBytes',
@@ -133,6 +132,7 @@ const others: Record<string, readonly string[]> = {
   ],
   'in a part that no seed uses': [
     'value-in-file heldValueBytesMax',
+    'export-stream spoolingBytes',
     'intake checkedBytes',
     'news uncheckedBytes',
     'process-memory commandBytesMin',

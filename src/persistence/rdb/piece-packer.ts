@@ -4,6 +4,7 @@
  */
 import { copyBytes, copyOf } from '../../base/copy-bytes.ts';
 import { loadWasm, type WasmProgram } from '../../memory/wasm-program.ts';
+import { decompressLzfInto } from './lzf.ts';
 import {
   compressedAt,
   compressedMark,
@@ -18,6 +19,7 @@ import {
   windowBytes,
 } from './packing-code.ts';
 import { Piece, pieceHeaderBytes } from './piece-writer.ts';
+import { RdbReader } from './rdb-reader.ts';
 import { RdbWriter } from './rdb-writer.ts';
 
 /** Takes bytes that are valid during the call. */
@@ -25,9 +27,9 @@ export type TakeBytes = (bytes: Uint8Array) => void;
 
 /**
  * A compressed string has its length in front, so its sections wait in memory. It is left as it is if its first one
- * promises more than this.
+ * promises more than this, or they turn out to take more.
  */
-const packedBytesMax = 32 * 2 ** 20;
+const packedBytesMax = 8 * 2 ** 20;
 /** The bytes behind a string that are copied to the program with it. They stay in the processor's first cache. */
 const aheadBytes = 16 * 1024;
 
@@ -42,6 +44,7 @@ export class PiecePacker {
   #sectionLength = 0;
   /** Its compressed sections so far; undefined if it is written as it is. */
   #packedSections: Uint8Array[] | undefined;
+  #packedBytes = 0;
 
   pack(pieces: Buffer, take: TakeBytes, compresses: boolean): void {
     const { functions, u8, i32 } = this.#program;
@@ -60,6 +63,7 @@ export class PiecePacker {
       } else if (kind === Piece.longString) {
         this.#longBytes = this.#missingBytes = length;
         this.#packedSections = compresses ? [] : undefined;
+        this.#packedBytes = 0;
         if (!compresses) take(headOfString(length));
         at = from;
       } else {
@@ -90,17 +94,28 @@ export class PiecePacker {
     copyBytes(u8, inputAt, this.#section, 0, length);
     const packedBytes = functions.compressInput(length);
     const worthBytes = Math.min(length - savedLeastBytes, (packedBytesMax * length) / this.#longBytes);
-    if (sections.length === 0 && packedBytes > worthBytes) {
+    this.#packedBytes += packedBytes;
+    if (sections.length === 0 ? packedBytes > worthBytes : this.#packedBytes > packedBytesMax) {
       this.#packedSections = undefined;
       take(headOfString(this.#longBytes));
+      takeExpanded(sections, take);
       take(this.#section.subarray(0, length));
       return;
     }
     sections.push(copyOf(u8, compressedAt, compressedAt + packedBytes));
     if (this.#missingBytes > 0) return;
-    const allBytes = sections.reduce((sum, section) => sum + section.length, 0);
-    take(headOfString(this.#longBytes, allBytes));
+    take(headOfString(this.#longBytes, this.#packedBytes));
     for (const section of sections.splice(0)) take(section);
+  }
+}
+
+/** Hands on what whole sections stand for. */
+function takeExpanded(sections: readonly Uint8Array[], take: TakeBytes): void {
+  let plain: Uint8Array | undefined;
+  for (const section of sections) {
+    plain ??= new Uint8Array(windowBytes);
+    decompressLzfInto(plain, windowBytes, new RdbReader(section, 0, section.length), section.length);
+    take(plain);
   }
 }
 

@@ -3,7 +3,7 @@
  * list, set, hash, sorted set or stream a window at a time. The codecs of other types get all their bytes at once.
  */
 import { scavenge } from '../../base/young-garbage.ts';
-import { setEncoding, StringEncoding, valueLength, valueOffset } from '../../keyspace/entry.ts';
+import { expiryOf, setEncoding, StringEncoding, valueLength, valueOffset } from '../../keyspace/entry.ts';
 import { NewString } from '../../keyspace/new-string.ts';
 import { encodingOfBytes } from '../../keyspace/string-encoding.ts';
 import { hasWrongRdbChecksum } from '../checksums.ts';
@@ -57,12 +57,13 @@ function restore(reader: RdbReader, rdbType: number, target: RestoreTarget): num
 function restoreString(target: RestoreTarget, fill: (roomFor: RoomFor) => void): number {
   const { keyspace, db, slot, key, keyAt, keyBytes, expiry, old } = target;
   const { arena } = keyspace;
+  const nextExpiry = expiry !== 'keep' ? expiry : old === 0 ? 'none' : expiryOf(arena, old);
   let entry = 0;
   try {
     fill((length) => {
       target.makeRoom?.(length);
-      const string = new NewString().into(db, slot, expiry === 'keep' ? old : 0).under(key, keyAt, keyBytes);
-      entry = keyspace.strings.reserve(string.of(key, 0, length, StringEncoding.raw, expiry));
+      const string = new NewString().into(db, slot, 0).under(key, keyAt, keyBytes);
+      entry = keyspace.strings.reserve(string.of(key, 0, length, StringEncoding.raw, nextExpiry));
       return arena.u8.subarray(valueOffset(arena, entry), valueOffset(arena, entry) + length);
     });
   } catch (error) {

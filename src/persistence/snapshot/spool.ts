@@ -1,6 +1,7 @@
 /**
  * Keeps chunks of a snapshot that shards had to write before the file can take them: some megabytes in memory, and the rest in a file without
  * a name. Where that file cannot be written they all stay in memory. Either way they are at most what the snapshot still lacks.
+ * A slot migration keeps there what its destination is too slow for.
  */
 import { closeSync, ftruncateSync, openSync, readSync, rmSync, writeSync } from 'node:fs';
 import { spoolBytesMax } from '../../base/capacities.ts';
@@ -10,6 +11,7 @@ export type Spooled = Buffer | { readonly offset: number; readonly length: numbe
 
 export class Spool {
   readonly #path: string;
+  readonly #memoryBytesMax: number;
   #memoryBytes = 0;
   #file: number | undefined;
   #hasFailed = false;
@@ -19,13 +21,14 @@ export class Spool {
   #read = Buffer.alloc(0);
 
   /** The file has the name `path` for a moment, if it is needed. */
-  constructor(path: string) {
+  constructor(path: string, memoryBytesMax = spoolBytesMax) {
+    this.#memoryBytesMax = memoryBytesMax;
     this.#path = path;
   }
 
   put(chunk: Buffer): Spooled {
     const { length } = chunk;
-    if (this.#memoryBytes + length > spoolBytesMax && this.#write(chunk)) return { offset: this.#fileBytes - length, length };
+    if (this.#memoryBytes + length > this.#memoryBytesMax && this.#write(chunk)) return { offset: this.#fileBytes - length, length };
     this.#memoryBytes += length;
     return Buffer.from(chunk);
   }

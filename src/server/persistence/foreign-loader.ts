@@ -11,6 +11,7 @@ import { lookup, lookupForClient, rows } from '../../commands/table/table.ts';
 import { AofStream } from '../../persistence/aof-stream.ts';
 import { diskFiles } from '../../persistence/files.ts';
 import { PersistenceError } from '../../persistence/persistence-error.ts';
+import type { FoundKey } from '../../persistence/rdb/found-key.ts';
 import { LeftOut } from '../../persistence/rdb/left-out.ts';
 import * as errors from '../../protocol/errors.ts';
 import { hasFailedThereToo, isCausedByData } from '../../replication/replay-errors.ts';
@@ -18,15 +19,17 @@ import { InternalClient } from '../doors/internal-client.ts';
 import type { Host } from '../host.ts';
 import { loadInPlace } from './load-in-place.ts';
 import { tellLeftOut, watchValues } from './odd-values.ts';
+import { ParallelLoad } from './parallel-load.ts';
 
 /** What is needed of the node to load data through the door. */
 export interface LoadingHost extends Pick<Host,
   | 'config' | 'door' | 'doors' | 'hiddenDatabases' | 'logger' | 'noteDefect' | 'order' | 'persistence' | 'pool'
-  | 'setting'
+  | 'setting' | 'workers'
 > {}
 
 /** Failed commands beyond this number are only counted. */
 const failuresShownMax = 20;
+const damagedKind = 'a value that is damaged';
 
 /** Executes the commands of `stream`. Throws PersistenceError. */
 export async function loadThroughDoor(server: LoadingHost, stream: AofStream): Promise<void> {
@@ -38,11 +41,15 @@ export async function loadThroughDoor(server: LoadingHost, stream: AofStream): P
   try {
     for (let isMore = true; isMore;) {
       isMore = stream.next();
-      if (isMore) requests.add(stream);
-      if (isMore && requests.byteCount < foreignChunkBytes) continue;
+      const largeKey = isMore ? stream.largeKey() : undefined;
+      if (isMore && largeKey === undefined) {
+        requests.add(stream);
+        if (requests.byteCount < foreignChunkBytes) continue;
+      }
       const { commands, bytes } = requests.take();
       const replies = await client.executeAll(bytes);
       for (const [i, reply] of replies.entries()) if (reply instanceof Error) failures.note(commands[i]!, reply.message);
+      if (largeKey !== undefined) await storeLargeKey(server, stream, largeKey);
     }
     failures.end();
     tellOddValues(stream.path);
@@ -54,6 +61,14 @@ export async function loadThroughDoor(server: LoadingHost, stream: AofStream): P
     client.close();
     endLoading();
   }
+}
+
+/** A request would have to hold the whole value, so its shard reads it from the file. */
+async function storeLargeKey(server: LoadingHost, { path, leftOut }: AofStream, found: FoundKey): Promise<void> {
+  const { databaseCount } = server.pool.keyspaces[0]!;
+  const load = new ParallelLoad(server, { origin: 'log', path, databaseCount, skipsUnreadable: leftOut.takesRest });
+  await load.put(found);
+  if (load.counts.damagedCount > 0) leftOut.noteKey(damagedKind);
 }
 
 /**
@@ -169,7 +184,7 @@ class Failures {
     if (name === 'SELECT') throw new PersistenceError(`The append only file ${path} holds keys of a database that does not exist, at byte ${offset}: set databases to more`);
     if (reply.startsWith('OOM ')) throw new PersistenceError(`There is not enough memory for the data in the append only file ${path}`);
     if (reply === errors.badDumpFormat || reply === errors.badDumpPayload) {
-      if (this.#leftOut.takesRest) return this.#leftOut.noteKey('a value that is damaged');
+      if (this.#leftOut.takesRest) return this.#leftOut.noteKey(damagedKind);
       throw new PersistenceError(`${path} cannot be loaded: before byte ${offset} it has a value of the key ${quoteWord(key ?? '')} that is damaged or not known here. `
         + 'On the server that wrote the file, delete that key and run BGREWRITEAOF, then start again with the new files. '
         + 'Or set skip-unreadable-keys to yes, and the rest is loaded without it');

@@ -23,6 +23,11 @@ const values: Readonly<Record<string, readonly CommandLine[]>> = {
   'a hash whose fields expire': [hash, `HPEXPIREAT old ${later} FIELDS 1 7`],
   'a sorted set': [sortedSet],
   'a stream': [...stream, 'XGROUP CREATE old group 0', 'XREADGROUP GROUP group reader COUNT 2 STREAMS old >'],
+  'a stream with deleted entries that are pending': [
+    ...stream, 'XGROUP CREATE old group 0', 'XREADGROUP GROUP group reader COUNT 9 STREAMS old >', 'XDEL old 1 4 150',
+    'XGROUP CREATECONSUMER old group idle', 'XGROUP CREATE old late $', 'XADD old 200-7 other -5 fields 007',
+    'XADD old IDMP producer first * f v', 'XNACK old group FAIL IDS 1 2-0',
+  ],
   'a document': [['JSON.SET', 'old', '$', JSON.stringify(names)]],
   'a sketch': ['CMS.INITBYDIM old 20000 2', 'CMS.INCRBY old a 5'],
 };
@@ -82,8 +87,48 @@ test.each<[string, CommandLine[]]>([
   expect(largestOf(replayed(benchWith(lines), line))).toBeLessThan(effectBytesMax);
 });
 
+/** Returns the names of the effects, after it has compared all that XINFO tells but the number of nodes. */
+function namesOfBase(bench: CommandBench): string[] {
+  const [copy, effects] = [benchWith([]), new RecordedEffects()];
+  effects.changeDatabases();
+  emitKeyspace(bench.keyspaces[0]!, effects);
+  const base = effects.take();
+  copy.replay(base);
+  const [found, expected] = [copy, bench].map((each) => each.read('XINFO STREAM old FULL COUNT 0') as unknown[]);
+  expect(found!.toSpliced(2, 4)).toEqual(expected!.toSpliced(2, 4));
+  return [...new Set(base.map(({ words }) => String(words[0])))];
+}
+
+/** Returns a bench with the stream, in whose payload one sequence of bytes is changed. */
+function changed(lines: readonly CommandLine[], from: string, to: string): CommandBench {
+  const reply = benchWith(lines).runBytes('DUMP old');
+  const payload = Buffer.from(reply.subarray(reply.indexOf('\n') + 1, -2));
+  payload.write(to, payload.lastIndexOf(Buffer.from(from, 'hex')), 'hex');
+  return benchWith([['RESTORE', 'old', '0', payload.fill(0, payload.length - 8)]]);
+}
+
+describe('a stream in parts', () => {
+  const usual = values['a stream with deleted entries that are pending']!;
+
+  test('keeps its counters, groups, consumers and producers', () => {
+    expect(namesOfBase(benchWith(usual))).toEqual(['DEL', 'RESTORE', 'XADD', 'XSETID']);
+  });
+
+  test('ends as a payload if its greatest deleted id is above its last id', () => {
+    const bench = changed([...stream, 'XSETID old 200-9 MAXDELETEDID 199-61'], '40c73d', '40c93d');
+    expect(namesOfBase(bench)).toEqual(['DEL', 'RESTORE', 'XADD', 'RPUSH']);
+  });
+
+  test('ends as a payload if an entry has no fields', () => {
+    // The entry's count of fields, its field, value and size become a count of 0 and a size, as longer integers.
+    const bench = changed([...stream, 'XADD old 150-1 7 8'], '0101070108010601', 'f1000003f1040003');
+    expect(namesOfBase(bench)).toEqual(['DEL', 'RESTORE', 'XADD', 'RPUSH']);
+  });
+});
+
 test('a replica logs what it has joined so that it can be replayed', () => {
-  const [primary, replica, restarted] = [benchWith([...stream, 'RENAME old new']), benchWith([]), benchWith([])];
+  const primary = benchWith([...values['a sketch']!, 'RENAME old new']);
+  const [replica, restarted] = [benchWith([]), benchWith([])];
   for (const { words } of primary.takeEffects().filter((effect) => effect.words.length > 1)) replica.run(words);
   restarted.replay(replica.takeEffects());
   expect(contentsOf(restarted)).toEqual(contentsOf(primary));

@@ -1,5 +1,5 @@
 /** A snapshot is the data set of one moment, whatever is written while it is made. */
-import { writeFileSync } from 'node:fs';
+import { statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { assert } from '../../../src/base/assert.ts';
@@ -217,10 +217,14 @@ function addLargeValues(rig: ShardRig): string[] {
     execute(rig, [`SADD {large}set ${items((i) => (i % 2 === 0 ? `${i}` : `m${i}${padding}${padding}`))}`]);
     execute(rig, [`HSET hash ${items((i) => `f${i} ${i}${padding}`)}`]);
     execute(rig, [`ZADD zset ${items((i) => `${i / 3} m${i}${padding}`)}`]);
+    execute(rig, Array.from({ length: 100 }, (_, i) => `XADD stream ${n + 1}-${i} f ${String(i).padEnd(2000, '.')}`));
     execute(rig, [`APPEND string ${items((i) => (i * 7919).toString(36).repeat(sized(32, 8))).replaceAll(' ', '')}`]);
   }
-  execute(rig, ['PEXPIREAT string 4102444800000']);
-  return ['LPOP {large}list 500', 'SPOP {large}set 500', 'HSET hash f1 new more 1', 'ZPOPMAX zset 500', 'SETRANGE string 600000 new'];
+  execute(rig, ['PEXPIREAT string 4102444800000', 'XGROUP CREATE stream g 0']);
+  return [
+    'LPOP {large}list 500', 'SPOP {large}set 500', 'HSET hash f1 new more 1', 'ZPOPMAX zset 500', 'SETRANGE string 600000 new',
+    'XDEL stream 1-5 3-99',
+  ];
 }
 
 describe('a snapshot', () => {
@@ -257,6 +261,17 @@ describe('a snapshot', () => {
       execute(rig, ['SET long x']);
       expect(reading.finish()).toBe(reading.expected);
     }
+  });
+
+  it('holds a long string whole whose beginning compresses, and whose rest does not', () => {
+    const rig = new ShardRig();
+    const random = new Random(1);
+    const noise = Buffer.from(Array.from({ length: 50_000 }, () => 97 + random.below(26))).toString();
+    execute(rig, ['SETRANGE mixed 200000 x']);
+    for (let i = 0; i < 200; i++) execute(rig, [`APPEND mixed ${noise}`]);
+    const reading = new Reading(rig, 'long-noise');
+    expect(reading.finish()).toBe(reading.expected);
+    expect(statSync(join(dir, 'long-noise.rdb')).size).toBeGreaterThan(10_200_000);
   });
 
   it.each(sized([2], [1, 2]))('writes large values in parts, with changes to them and to other keys and with compaction in between (seed %i)', (seed) => {

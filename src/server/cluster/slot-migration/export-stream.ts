@@ -1,7 +1,11 @@
 /**
  * What a migration's source sends: the function libraries, and what the shards write into their taps. It counts how
  * much of that the destination has yet to apply.
+ *
+ * Shards never wait for the destination, even when they write a large key at once. So what it is too far behind for
+ * waits in a file.
  */
+import { join } from 'node:path';
 import { migrationPieceBytes, migrationWindowBytes } from '../../../base/capacities.ts';
 import { noteDroppedRings, shrinkRing } from '../../../base/system-memory.ts';
 import { Brake } from '../../../cluster/migration/brake.ts';
@@ -18,6 +22,7 @@ import {
   TapLoss,
   unreadBytesOf,
 } from '../../../effects/tap.ts';
+import { Spool, type Spooled } from '../../../persistence/snapshot/spool.ts';
 import { giveMemoryBack, takeMemory } from '../../../socket/input-memory.ts';
 import type { JobHost } from './job.ts';
 import { libraryCommand, libraryLane } from './libraries.ts';
@@ -32,6 +37,8 @@ interface Piece {
 
 /** Further pieces stay in their taps, since new memory for them would soon have V8 collect its whole heap. */
 const heldPiecesMax = 8;
+/** When so many bytes are not applied yet, which is more than the window, further pieces go into the spool. */
+const spoolingBytes = 24 * 2 ** 20;
 
 export class ExportStream {
   readonly brake = new Brake();
@@ -41,6 +48,10 @@ export class ExportStream {
   readonly #flight = new Flight();
   /** What has been taken from the taps and is not sent yet. It counts as unapplied. */
   readonly #taken: Piece[] = [];
+  /** What comes after those, and counts likewise. */
+  readonly #spooled: { readonly shard: number; readonly piece: Spooled }[] = [];
+  readonly #spool: Spool;
+  #spooledBytes = 0;
   #unappliedBytes = 0;
   /** The number of pieces that the system has not taken yet. */
   #heldCount = 0;
@@ -57,6 +68,7 @@ export class ExportStream {
     this.#onRoom = onRoom;
     this.#host = host;
     this.#taps = taps;
+    this.#spool = new Spool(join(host.server.config.values.dir, `temp-${process.pid}.export`), 0);
   }
 
   get isCopied(): boolean {
@@ -113,6 +125,7 @@ export class ExportStream {
       while (this.#mayTake(tap, sendsAll) && this.#take(shard, tap)) hasTaken = true;
       if ((hasTaken || sendsAll) && !isWalkOver(tap) && hasRoomToWalk(tap)) control.wakeShard(shard);
     }
+    this.#takeSpooled();
     const pieces = this.#taken.splice(0);
     for (const { shard, bytes, release } of pieces) {
       this.#flight.noteSent(this.#host.now(), bytes.length);
@@ -139,11 +152,13 @@ export class ExportStream {
   /** Drops all that waits, so that no shard waits for room. */
   discard(): void {
     this.#taps.forEach(emptyTap);
-    this.#taken.length = 0;
+    this.#taken.length = this.#spooled.length = 0;
   }
 
   /** Gives back the memory of taps that are closed. The logs last until every thread has collected its garbage. */
   free(): void {
+    this.#spooled.length = 0;
+    this.#spool.close();
     for (const { ring } of this.#taps) shrinkRing(ring, 0);
     noteDroppedRings(bytesOfLogs(this.#taps.map(({ handle }) => handle)));
   }
@@ -160,13 +175,38 @@ export class ExportStream {
     const bytes = takeFromTap(tap, memory.subarray(0, migrationPieceBytes));
     if (bytes === undefined) return false;
     if (isWritingKeys(tap)) this.#keyBytes += bytes.length;
+    this.#unappliedBytes += bytes.length;
+    if (this.#spooled.length === 0 && this.#unappliedBytes <= spoolingBytes) {
+      this.#hold(shard, memory, bytes);
+    } else {
+      this.#spooled.push({ shard, piece: this.#spool.put(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)) });
+      this.#spooledBytes += bytes.length;
+      giveMemoryBack(memory);
+    }
+    return true;
+  }
+
+  /** Takes pieces out of the spool as far as the window allows. */
+  #takeSpooled(): void {
+    const hasRoom = (): boolean =>
+      this.#heldCount < heldPiecesMax && this.#unappliedBytes - this.#spooledBytes < this.windowBytes;
+    while (this.#spooled.length > 0 && hasRoom()) {
+      const { shard, piece } = this.#spooled.shift()!;
+      const memory = takeMemory(piece.length);
+      memory.set(this.#spool.take(piece));
+      this.#spooledBytes -= piece.length;
+      this.#hold(shard, memory, memory.subarray(0, piece.length));
+    }
+  }
+
+  /** Has `bytes` sent next, which lie in pooled `memory`. */
+  #hold(shard: number, memory: Uint8Array, bytes: Uint8Array): void {
     this.#heldCount++;
     const release = (): void => {
       giveMemoryBack(memory);
       if (--this.#heldCount === heldPiecesMax / 2) queueMicrotask(this.#onRoom);
     };
-    this.#add({ shard, bytes, release });
-    return true;
+    this.#taken.push({ shard, bytes, release });
   }
 
   /** Libraries that are deleted meanwhile stay at the destination. */
@@ -177,13 +217,10 @@ export class ExportStream {
     for (const { name, source } of functions.libraries) {
       if (this.#sentLibraries.get(name) === source) continue;
       this.#sentLibraries.set(name, source);
-      this.#add({ shard: libraryLane, bytes: libraryCommand(Buffer.from(source, 'latin1')) });
+      const bytes = libraryCommand(Buffer.from(source, 'latin1'));
+      this.#unappliedBytes += bytes.length;
+      this.#taken.push({ shard: libraryLane, bytes });
     }
-  }
-
-  #add(piece: Piece): void {
-    this.#unappliedBytes += piece.bytes.length;
-    this.#taken.push(piece);
   }
 }
 
