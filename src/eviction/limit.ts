@@ -314,7 +314,7 @@ export class Limit {
   /** If a full cache compressed its last value, each write would cost a decompression and a compression. */
   areOnlyHotValuesLeft(): boolean {
     const { keyspaces } = this.#node;
-    const plainBytes = this.#plainBytes();
+    const plainBytes = this.plainBytes();
     if (plainBytes === 0 || plainBytes >= this.bytes * hotShareOfLimit) return plainBytes === 0;
     let compressedBytes = 0;
     for (let i = 0; i < keyspaces.length; i++) compressedBytes += keyspaces[i]!.compressed.figure('bytes');
@@ -322,7 +322,7 @@ export class Limit {
   }
 
   /** Returns the memory of the values that are listed for compression. */
-  #plainBytes(): number {
+  plainBytes(): number {
     const { keyspaces } = this.#node;
     let bytes = 0;
     for (let i = 0; i < keyspaces.length; i++) bytes += keyspaces[i]!.candidates.bytes(this.db, List.compress);
@@ -330,7 +330,7 @@ export class Limit {
   }
 
   #unlistedBytes(): number {
-    return this.usedBytes - this.#plainBytes();
+    return this.usedBytes - this.plainBytes();
   }
 
   #isOnlyCompressionLeft(way: Way): boolean {

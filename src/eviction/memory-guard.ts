@@ -18,7 +18,8 @@ import { compressionModeOf } from './compression-mode.ts';
 import { sweepAll } from './key-sweep.ts';
 import { type Limit, Way } from './limit.ts';
 import type { Limits } from './limits.ts';
-import { needsMemory, reservedBytesOf } from './queued-writes.ts';
+import { needsMemory } from './queued-writes.ts';
+import { RoomMaker } from './room-maker.ts';
 import type { FreeingParts } from './shard-access.ts';
 
 /** Holds 1 for the commands that put a key into a database which an argument names. */
@@ -45,6 +46,7 @@ export function databaseOf(id: number, db: number): number {
 export class MemoryGuard {
   readonly limits: Limits;
   readonly loans: ColdLoans;
+  readonly room: RoomMaker;
   readonly #parts: FreeingParts;
   readonly #settings: Float64Array;
   readonly #freeing: Freeing;
@@ -59,6 +61,7 @@ export class MemoryGuard {
     this.#settings = parts.control.settings;
     this.#freeing = new Freeing(parts);
     this.limits = this.#freeing.limits;
+    this.room = new RoomMaker(this.#freeing, parts);
     this.loans = new ColdLoans(this.limits, parts.control);
     for (const { compressed } of parts.keyspaces) compressed.isMemoryShort = this.limits.isShort;
   }
@@ -118,7 +121,7 @@ export class MemoryGuard {
   refuses(call: Call): boolean {
     if (this.#isInAdmittedSteps(call)) return false;
     const isFull = this.limits.maxmemory?.refusesWrites(this.#isSingleCommand(call)) === true;
-    return (isFull || (call.id === execId && outgrowsProcess(call))) && !this.#isFromPrimary(call);
+    return (isFull || (call.id === execId && !this.room.admitsTransaction(call))) && !this.#isFromPrimary(call);
   }
 
   /** Returns the database that a command would add to although it is full, or -1. Cold values count too. */
@@ -131,40 +134,6 @@ export class MemoryGuard {
     if (!grows && this.#lacksRoomForColdValue(call)) return call.db;
     const db = namesTarget[call.id] === 1 ? targetOf(call) : grows ? call.db : -1;
     return db >= 0 && this.limits.isDatabaseFull(db, this.#isSingleCommand(call)) ? db : -1;
-  }
-
-  /**
-   * Keeps a load within the limit, with room for `wantedBytes` more, by compression and the disk. `call` has the lock
-   * of the shard that loads. Returns false if that has to wait for shards that are busy.
-   */
-  relieveLoad(call: Call, wantedBytes: number): boolean {
-    const { access, keyspaces } = this.#parts;
-    let isBlocked = false;
-    this.limits.report(keyspaces[call.participants[0]!]!);
-    access.call = call;
-    access.isUrgent = false;
-    for (const limit of this.limits.of(allDatabases)) {
-      const roomBytes = limit.db === allDatabases ? wantedBytes : 0;
-      this.#freeing.toGoal(limit, limit.shortBytes - roomBytes, Way.compress, Infinity);
-      const end = this.#freeing.toGoal(limit, limit.bytes - roomBytes, Way.move, Infinity);
-      isBlocked ||= end === End.blocked && limit.usedBytes + roomBytes > limit.bytes + limit.halfMarginBytes;
-      limit.grownBytes = 0;
-    }
-    access.call = undefined;
-    return !isBlocked;
-  }
-
-  /** Calls `visit` with each shard whose lock `call` has, or that can be locked at once. */
-  visitShards(call: Call, visit: (keyspace: Keyspace) => void): void {
-    const { access, keyspaces } = this.#parts;
-    access.call = call;
-    access.isUrgent = false;
-    for (const keyspace of keyspaces) {
-      if (!access.lock(keyspace.shard)) continue;
-      visit(keyspace);
-      access.unlock(keyspace.shard);
-    }
-    access.call = undefined;
   }
 
   /** Asserts that the command just executed has not added to memory which this thread had left beyond the margin. */
@@ -289,16 +258,6 @@ export class MemoryGuard {
     this.#fullDb = Math.max(this.#fullDb, isRefusedScript ? call.db : this.fullDatabase(call));
     return 0;
   };
-}
-
-/** Whether a client's transaction is known to need more than the process has left. */
-function outgrowsProcess(exec: Call): boolean {
-  const { commandBytes } = exec.control.memory.process;
-  return commandBytes > 0 && exec.nowMs !== 0 && exec.sumOverParts(expectedBytesOf) > commandBytes;
-}
-
-function expectedBytesOf(part: Call): number {
-  return reservedBytesOf(part) + ((rows[part.id] as ShardCommand).addedBytes?.(part) ?? 0);
 }
 
 /** Returns the CommandFlag bits of a command in a transaction, with those that a script declares. */

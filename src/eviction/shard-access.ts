@@ -16,6 +16,8 @@ export interface ShardAccess {
   lock(shard: number): boolean;
   /** Returns undefined if this thread must not evict that key of a locked shard, since it could have to wait. */
   sinkFor(shard: number, slot: number, entry: number): EvictionSink | undefined;
+  /** Compacts a locked shard if that is needed, and returns its free pages to the system. */
+  giveBack?(shard: number): void;
   /** Also commits the evictions. */
   unlock(shard: number): void;
 }

@@ -42,9 +42,11 @@ let arenaCount = 0;
 /** The arena cannot grow to hold a block. Nothing has changed. */
 export class ArenaFullError extends Error {
   override readonly name = 'ArenaFullError';
+  readonly bytes: number;
 
   constructor(bytes: number) {
     super(`no room for ${bytes} bytes`);
+    this.bytes = bytes;
   }
 }
 

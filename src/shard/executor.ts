@@ -5,6 +5,7 @@
 import { assert, assertsAll } from '../base/assert.ts';
 import { maxRingCommandBytes } from '../base/capacities.ts';
 import { keySlot } from '../base/crc16.ts';
+import type { Float } from '../base/float.ts';
 import { Setting } from '../channel/control.ts';
 import { Counter } from '../channel/shard-stats.ts';
 import { ColdReadError } from '../cold/cold-files.ts';
@@ -72,6 +73,8 @@ export class Executor {
   #mayRefuse = true;
   /** Whether the command in hand has carried others, which have counted what they have changed. */
   #hasParts = false;
+  /** The memory that a handler has last asked for in vain. */
+  #lackedBytes: Float = 0;
   readonly #shard: ShardParts;
   readonly #parts: ExecutorParts;
   readonly #call: Call;
@@ -221,7 +224,7 @@ export class Executor {
     changeMark.isSet = this.#hasParts = allowance.isReserved = false;
     const removals = assertsAll ? forbiddenRemovals(call) : 0;
     while (!this.#callHandler(opened, position)) {
-      if (this.#stream.opened === opened && freeAllUnlinked(call.heldKeyspaces())) continue;
+      if (this.#stream.opened === opened && this.#makeRoom()) continue;
       this.#answerInstead(errors.oom, opened, position);
       break;
     }
@@ -306,6 +309,11 @@ export class Executor {
     }
   }
 
+  #makeRoom(): boolean {
+    const call = this.#call;
+    return freeAllUnlinked(call.heldKeyspaces()) || this.#parts.memory.room.widenAllowance(call, this.#lackedBytes);
+  }
+
   /** Answers for a handler that has thrown, unless memory has run out. */
   #recover(error: unknown, opened: number, position: number): boolean {
     this.#reply.endAllDeferred();
@@ -318,6 +326,7 @@ export class Executor {
     if (isUndeclared) return this.#answerInstead(error.message, opened, position);
     if (isUnreadable) return this.#answerInstead(errors.unreadableValue, opened, position);
     if (this.#stream.opened === opened) this.#reply.pos = position;
+    this.#lackedBytes = error.bytes;
     return false;
   }
 

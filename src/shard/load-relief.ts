@@ -2,23 +2,11 @@
  * Keeps a shard that loads files within the memory limits. Its worker does no background work meanwhile, also for its
  * other shards. So the load itself compresses, compacts and returns pages, in each shard that it can lock.
  */
-import type { Clock } from '../base/clock.ts';
-import { endlessStep } from '../base/step.ts';
 import { scavenge } from '../base/young-garbage.ts';
 import { Pressure } from '../channel/process-memory.ts';
-import type { ShardStats } from '../channel/shard-stats.ts';
 import type { Call } from '../commands/call/call.ts';
-import type { MemoryGuard } from '../eviction/memory-guard.ts';
+import type { RoomMaker } from '../eviction/room-maker.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
-import { PageReturn } from '../memory/page-return.ts';
-import { Compaction } from './compaction.ts';
-
-export interface LoadParts {
-  readonly clock: Clock;
-  readonly memory: MemoryGuard;
-  /** Those of all shards. */
-  readonly stats: readonly ShardStats[];
-}
 
 /** A load that waits for other shards to compress tries again after this time, once for each megabyte it needs. */
 const [pauseMs, bytesPerPause] = [1, 2 ** 20];
@@ -29,13 +17,13 @@ const neverWoken = new Int32Array(new SharedArrayBuffer(4));
 export class LoadRelief {
   readonly #keyspace: Keyspace;
   readonly #call: Call;
-  readonly #parts: LoadParts;
+  readonly #room: RoomMaker;
   #addedBytes = 0;
 
-  constructor(keyspace: Keyspace, call: Call, parts: LoadParts) {
+  constructor(keyspace: Keyspace, call: Call, room: RoomMaker) {
     this.#keyspace = keyspace;
     this.#call = call;
-    this.#parts = parts;
+    this.#room = room;
   }
 
   /** Has to be called after each key or effect. */
@@ -51,27 +39,18 @@ export class LoadRelief {
   /** Has to be called while a large value is stored, which is in no table yet. Other entries may move. */
   readonly makeRoom = (bytes: number): void => {
     const call = this.#call;
-    const { memory } = this.#parts;
     const { isLimited, process } = call.control.memory;
     if (!isLimited) return;
     const open = this.#keyspace.arena.open(0);
-    for (let left = bytes; !memory.relieveLoad(call, bytes) && left >= 0; left -= bytesPerPause) {
+    for (let left = bytes; !this.#room.forLoad(call, bytes) && left >= 0; left -= bytesPerPause) {
       Atomics.wait(neverWoken, 0, 0, pauseMs);
     }
     this.#addedBytes += bytes;
     if (this.#addedBytes > bytesPerReturn && (process.pressure >= Pressure.short || !process.fits(bytes))) {
       this.#addedBytes = 0;
       scavenge();
-      memory.visitShards(call, this.#giveBack);
+      this.#room.giveBack(call);
     }
     this.#keyspace.arena.open(open);
-  };
-
-  readonly #giveBack = (keyspace: Keyspace): void => {
-    const { control, keyspaces } = this.#call;
-    const { clock, stats } = this.#parts;
-    const rest = { fromMs: 0, tookMs: 0 };
-    new Compaction(keyspace, { keyspaces, control, clock, rest, stats: stats[keyspace.shard]! }).step(endlessStep);
-    for (const pages = new PageReturn(keyspace.arena); pages.step(clock.now(), true););
   };
 }

@@ -68,8 +68,7 @@ export class ShardDuties {
     this.#shard = shard;
     this.#keyspace = keyspace;
     this.#locks = control.locks;
-    const loadParts = { clock, memory: shard.memory, stats: attached.stats };
-    this.#orders = new ShardOrders(keyspace, effectLog, taps, context, loadParts);
+    this.#orders = new ShardOrders(keyspace, effectLog, taps, context, { clock, room: shard.memory.room });
     this.#runner = new Runner({ control, deferred: shards.deferred, shardAt });
     this.#indexingStep = new TimedStep(control.locks, clock);
     this.#jobs = new ShardJobs({

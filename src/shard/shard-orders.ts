@@ -16,6 +16,7 @@ import { Call } from '../commands/call/call.ts';
 import type { CommandHost } from '../commands/call/command-host.ts';
 import type { ShardCommand } from '../commands/table/command.ts';
 import { firstKeyOf, lookup, lookupSubcommand, Place, placeOf, rows } from '../commands/table/table.ts';
+import type { RoomMaker } from '../eviction/room-maker.ts';
 import { payer } from '../keyspace/accounts.ts';
 import type { SlotRanges } from '../keyspace/key-digests.ts';
 import { type Keyspace, slotCount } from '../keyspace/keyspace.ts';
@@ -35,7 +36,7 @@ import { latin1 } from '../protocol/ascii.ts';
 import { BufferSink } from '../protocol/buffer-sink.ts';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
 import { emitKeyspace, emitNodeWide } from './base-emitter.ts';
-import { type LoadParts, LoadRelief } from './load-relief.ts';
+import { LoadRelief } from './load-relief.ts';
 import { measureSlots, type SlotMeasurement } from './slot-memory.ts';
 import { type KeyCounts, KeyIntake } from './key-intake.ts';
 import { scanKeySizes, type SizeCursor } from './key-sizes.ts';
@@ -102,14 +103,14 @@ export class ShardOrders {
 
   constructor(
     keyspace: Keyspace, log: EffectLog, taps: Taps, context: Omit<CallContext<Call>, 'reply'>,
-    parts: LoadParts,
+    { clock, room }: { readonly clock: Clock; readonly room: RoomMaker },
   ) {
-    this.#clock = parts.clock;
+    this.#clock = clock;
     this.#keyspace = keyspace;
     this.#log = log;
     this.#taps = taps;
     this.#call = new Call({ ...context, reply: new ReplyWriter(this.#replies) }, noEffects);
-    this.#relief = new LoadRelief(keyspace, this.#call, parts);
+    this.#relief = new LoadRelief(keyspace, this.#call, room);
   }
 
   /** Whether a load has state in this worker. */

@@ -7,10 +7,13 @@
  * A door that holds no lock waits for one. Others do only to avoid refusing writes. Each wait ends after some
  * milliseconds (channel/shard-locks.ts), so visits cannot deadlock.
  */
+import { endlessStep } from '../base/step.ts';
 import { LockMode } from '../channel/shard-locks.ts';
 import type { Call } from '../commands/call/call.ts';
 import { MemoryGuard } from '../eviction/memory-guard.ts';
 import type { EvictionSink, ShardAccess } from '../eviction/shard-access.ts';
+import { PageReturn } from '../memory/page-return.ts';
+import { Compaction } from './compaction.ts';
 import type { ShardParts } from './shard-parts.ts';
 import { Shard } from './shard.ts';
 
@@ -79,6 +82,15 @@ class ShardVisits implements ShardAccess {
       this.#changed = shard;
     }
     return shard.call;
+  }
+
+  giveBack(index: number): void {
+    const { control, keyspaces, clock } = this.#parts;
+    const keyspace = keyspaces[index]!;
+    const { stats } = this.#shardAt(index).call;
+    new Compaction(keyspace, { keyspaces, control, clock, stats, rest: { fromMs: 0, tookMs: 0 } }).step(endlessStep);
+    const pages = new PageReturn(keyspace.arena);
+    while (pages.step(clock.now(), true));
   }
 
   unlock(index: number): void {

@@ -64,6 +64,7 @@ test('no thread blocks outside the order, unless it gives up by itself', () => {
     'src/commands/server/debug/debug-sleep.ts',
     'src/lifecycle/leash.ts',
     'src/persistence/arrival.ts',
+    'src/shard/load-relief.ts',
     'src/shard/shard-orders.ts',
   ]);
 });

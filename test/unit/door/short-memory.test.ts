@@ -47,13 +47,13 @@ const times = (count: number, each: (i: number) => string): string[] =>
   Array.from({ length: count }, (_, i) => each(i));
 const names = times(24, (i) => `k${i}`).join(' ');
 const strings = times(24, (i) => `SETRANGE k${i} ${MB} x`);
+const entries = (i: number) =>
+  `"for i = 1, 600 do redis.call('XADD', 's', ${i * 600} + i, 'f', string.rep('a', 1700)) end"`;
 
 describe('with 24 MB of compressed values', () => {
   const document = `"redis.call('JSON.SET', KEYS[1], '$', cjson.encode({ n = 1, s = string.rep('a', ${MB}) }))"`;
   const hash = `"redis.call('HSET', KEYS[1], 'f', '1', 'text', string.rep('a', 50000))"`;
   const pushes = `"for i = 1, 250 do redis.call('RPUSH', 'list', 'x', string.rep('a', 4000)) end"`;
-  const entries = (i: number) =>
-    `"for i = 1, 600 do redis.call('XADD', 's', ${i * 600} + i, 'f', string.rep('a', 1700)) end"`;
   const ids = times(7000, (i) => `${2 * i + 1}`).join(' ');
   const manyHashes = times(480, (i) => `EVAL ${hash} 1 h${i}`).concat(`RPUSH ids ${times(480, String).join(' ')}`);
 
@@ -118,6 +118,19 @@ describe('near the limit of the process', () => {
     await ask(`SETRANGE source ${2 * MB} x`, 'MSET old 1');
     process.commandBytes = 3 * MB;
     expect(await ask('MULTI', 'DEL old', ...writes, 'EXEC', 'DBSIZE')).toMatch(/-EXECABORT.*OOM.*\r\n:2\r\n$/);
+  });
+
+  it.each([
+    [[`SETRANGE large ${20 * MB} x`]],
+    [[`EVAL "return ${grow}" 0`]],
+    [['MULTI', `SETRANGE large ${20 * MB} x`, 'EXEC']],
+  ])('%j is not refused while compression can make room for it', async (lines) => {
+    const { ask, process, keyspace } = open();
+    await ask(...strings);
+    const { usedBytes } = keyspace.arena;
+    process.commandBytes = 2 * MB;
+    expect(await ask(...lines)).toContain(`:${20 * MB + 1}`);
+    expect(keyspace.arena.usedBytes).toBeLessThan(usedBytes + 3 * MB);
   });
 
   it('a transaction whose growth is not known runs to its end', async () => {

@@ -16,7 +16,7 @@ const sizes = {
   'SADD @ 1 2': 47,
   'SADD @ one two': 55,
   'ZADD @ 1 one 2 two': 55,
-  'XADD @ 1-1 name value': 343,
+  'XADD @ 1-1 name value': 351,
   'PFADD @ one two': 51,
   'JSON.SET @ $ [1,true]': 63,
   'TS.ADD @ 1 1': 238,
