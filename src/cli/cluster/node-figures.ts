@@ -26,6 +26,8 @@ export interface NodeFigures {
   readonly usedBytes: number;
   /** The value of maxmemory; 0 if there is no limit. */
   readonly maxBytes: number;
+  /** The value of maxmemory-policy. Only scripts read it, from `--json`. */
+  readonly policy?: string;
   /** Values that are on disk instead of in memory; absent where none can be. */
   readonly cold?: { readonly keys: number; readonly bytes: number; readonly readsPerSecond: number; readonly readUs: number };
   readonly opsPerSecond: number;
@@ -58,6 +60,7 @@ export function figuresOf(info: ReadonlyMap<string, string>): NodeFigures {
     keys: [...info].filter(([name]) => /^db\d+$/.test(name)).reduce((count, [, text]) => count + (parseParts(text)['keys'] ?? 0), 0),
     usedBytes: number('used_memory'),
     maxBytes: number('maxmemory'),
+    ...(info.has('maxmemory_policy') ? { policy: info.get('maxmemory_policy')! } : {}),
     opsPerSecond: number('instantaneous_ops_per_sec'),
     clients: Math.max(0, number('connected_clients') - 1),
     isLoading: number('loading') !== 0,

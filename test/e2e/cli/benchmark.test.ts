@@ -13,6 +13,7 @@ import { forms } from '../../../src/cli/benchmark/command-forms.ts';
 import { imitate } from '../../../src/cli/benchmark/imitation.ts';
 import { readProfile } from '../../../src/cli/benchmark/profile.ts';
 import type { LoadResult } from '../../../src/cli/benchmark/report.ts';
+import { expectKeptJson } from '../../outputs/record.ts';
 import { isLong } from '../../support/long-run.ts';
 import { hasRedis, valkeyVersion } from '../../support/redis-binary.ts';
 import type { RespClient } from '../../support/resp-client.ts';
@@ -71,6 +72,7 @@ describe.runIf(linuxFfi())('tessera benchmark', () => {
     const { dir, ended } = start('--like', url, '--seconds', '1', '--json');
     const { code, stdout, stderr } = await ended;
     expect(code === 0 || stderr).toBe(true);
+    expectKeptJson('benchmark', { code, output: stdout });
     const { like, loads } = JSON.parse(stdout) as { like: unknown; loads: LoadResult[] };
     expect(like).toEqual({ missedShare: 0.25, missed: { publish: 0.25 } });
     const figures = loads[0]!.servers.flatMap(({ perSecond, cpuUs, p99Ms }) => [...perSecond, ...cpuUs, ...p99Ms]);
