@@ -32,7 +32,8 @@ export async function rehearseFor(
     mayOpen.resolve();
   };
   // The scratch clients need the commands' own names, which real ones must not have.
-  const idleTime = length.hasSequel && model.commandNames.size === 0 && door && new IdleTime(door);
+  const hasSequel = length.hasSequel === true && model.commandNames.size === 0 && door !== undefined;
+  const idleTime = hasSequel ? new IdleTime(door) : undefined;
   const sequel = idleTime && { begin: report, next: () => idleTime.next() };
   const ended = import('./rehearse.ts')
     .then(async ({ rehearse }) => report(await rehearse(model, length.passesMax, isOver, sequel)))
