@@ -187,7 +187,7 @@ test.each(['HASH', 'JSON'])('a %s stays compressed when indexed, and is plain wh
   const passes = async (ms: number) => await pass(client, ms).then(compressedCount);
   await freeze(client);
   onTestFinished(() => unfreeze(client));
-  await call('CONFIG SET value-compression yes');
+  await call('CONFIG SET value-compression yes value-compression-idle 10');
   await client.pipeline(Array.from({ length: count }, (_, i) => (type === 'HASH'
     ? ['HSET', `d:${i}`, 't', textOf(i)]
     : ['JSON.SET', `d:${i}`, '$', JSON.stringify({ t: textOf(i) })])));
@@ -199,7 +199,7 @@ test.each(['HASH', 'JSON'])('a %s stays compressed when indexed, and is plain wh
   await until('all are plain', async () => await search().then(compressedCount) === 0);
   expect([await search(), await call('OBJECT IDLETIME d:0')]).toEqual([first, idleSeconds]);
   const compressions = await infoOf('compressions');
-  // The hand takes a turn after 2.5 seconds, which goes round so few keys once.
+  // The sweep moves every 2.5 seconds, and then passes so few keys once.
   for (let turn = 0; turn < 5; turn++) await pass(client, 2600).then(() => delay(120)).then(search);
   expect(await infoOf('compressions') - compressions).toBeLessThan(count / 2);
   await until('all are compressed again', async () => await passes(2600) === count);
