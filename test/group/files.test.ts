@@ -26,7 +26,8 @@ test('edited files are a warning until apply or the restart of a majority puts t
   await witness.kill();
   await restart(witness);
   await until('the group has the new retention', async () => await setting('archive-retention') === '90d');
-  expect(await setting('maxmemory')).toBe('2147483648');
+  // A witness leaves a higher maxmemory to the members with data, so that change may come second.
+  await until('the group has the new limit', async () => await setting('maxmemory') === '2147483648');
 
   await settled([primary, restarted]);
   writeFileSync(include, 'user app on sesame\n');
