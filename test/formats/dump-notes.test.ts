@@ -38,3 +38,11 @@ test('the note beside the files of Redis holds until they grow', async () => {
   appendFileSync(logPath, '*1\r\n$8\r\nFLUSHALL\r\n');
   expect(await startWithoutAof()).toContain('would serve the older dump.rdb');
 });
+
+test('a snapshot with `aof-noted` is covered for as long as the note has that time', () => {
+  const dir = makeTempDir('notes');
+  cpSync(join(import.meta.dirname, 'aof-noted'), dir, { recursive: true });
+  expect(notedVerdict(dir, join(dir, 'dump.rdb'))).toBe('covered');
+  writeFileSync(join(dir, 'tessera.written'), '1799510348860\n');
+  expect(notedVerdict(dir, join(dir, 'dump.rdb'))).toBeUndefined();
+});
