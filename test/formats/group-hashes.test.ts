@@ -18,5 +18,5 @@ test('both passwords are in force, although the files have only their hashes', a
   writeFileSync(join(dir, `group-${port}.applied`), readFileSync(stored('applied')));
   const member = await startMember(port!, [port!], { requirepass: 'first-password' }, { dir, shards: 1 });
   const logins = ['first-password', 'second-password', 'another'].map((password) => ask(member, 'AUTH', password));
-  expect(await Promise.all(logins)).toEqual(['OK', 'OK', { error: expect.stringContaining('WRONGPASS') }]);
+  expect(await Promise.all(logins)).toEqual(['OK', 'OK', { text: expect.stringContaining('WRONGPASS') }]);
 });
