@@ -160,8 +160,8 @@ export const overflowLogsBytes = 32 * 2 ** 20;
 export const walkStepKeys = 64;
 /** It also ends with the bucket in which it has come to so many bytes. */
 export const walkStepBytes = 64 * 1024;
-/** The chunks of a snapshot that wait for their turn go to a file once they have so many bytes. */
-export const spoolBytesMax = 16 * 2 ** 20;
+/** A snapshot's chunks that wait for their turn go to a file beyond this, which is small beside the memory reserve. */
+export const spoolBytesMax = 2 * 2 ** 20;
 /** The bytes of chunks that are handed on from one source before all logs are looked at again. */
 export const mergedBytesAtOnce = 128 * 1024;
 /** A snapshot's strings are compressed in batches of about so many bytes, which take a few milliseconds. */
