@@ -1,12 +1,14 @@
 /**
  * The snippets of docs/group-clients.md execute a write once whose reply is late or lost, and go on at a new primary.
  * A replica is stopped first, so the primary executes each library's INCR, but withholds the reply.
+ * Only a planned stop meets libraries that write without a pause.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import { createInterface } from 'node:readline';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { isAlive } from '../../src/base/is-alive.ts';
 import { atExit } from '../support/at-exit.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import { until } from '../support/until.ts';
@@ -21,6 +23,8 @@ const cli = (host: string): string => `redis-cli -h ${host} -a PASSWORD --no-aut
 
 describe.runIf(hasRedis()).each([
   { fault: 'is slow', presents: 'yes', libraries: [...usual, glide] },
+  { fault: 'loses the reply', presents: 'yes', libraries: [...usual, glide] },
+  { fault: 'is stopped', presents: 'yes', libraries: [...usual, glide] },
   { fault: 'dies', presents: 'no', libraries: usual },
   { fault: 'dies', presents: 'yes', libraries: [glide] },
   { fault: 'hangs', presents: 'no', libraries: usual },
@@ -37,7 +41,10 @@ describe.runIf(hasRedis()).each([
   class Writer {
     /** `ok` or `error` for each key. */
     readonly outcomes = new Map<string, string>();
+    /** The outcomes of all increments of the library's own key. */
+    readonly stream: string[] = [];
     readonly command: readonly string[];
+    #streamKey: string | undefined;
     readonly #input;
 
     constructor(command: readonly string[]) {
@@ -46,7 +53,26 @@ describe.runIf(hasRedis()).each([
       endings.defer(() => void child.kill('SIGKILL'));
       this.command = command;
       this.#input = child.stdin.on('error', () => {});
-      createInterface(child.stdout).on('line', (line) => this.outcomes.set(...(line.split(' ') as [string, string])));
+      createInterface(child.stdout).on('line', (line) => this.#note(...(line.split(' ') as [string, string])));
+    }
+
+    /** Keeps a second key in the program's input, so that it nearly always has a command in flight. */
+    keepWriting(key: string): void {
+      this.#streamKey = key;
+      this.increment(key);
+      this.increment(key);
+    }
+
+    endWriting(): void {
+      this.#streamKey = undefined;
+    }
+
+    #note(key: string, outcome: string): void {
+      // valkey-glide logs to its standard output.
+      if (!['ok', 'error', 'forgotten'].includes(outcome)) return;
+      this.outcomes.set(key, outcome);
+      if (key !== 'before' && key !== 'after') this.stream.push(outcome);
+      if (key === this.#streamKey) this.increment(key);
     }
 
     increment(key: string): void {
@@ -101,11 +127,19 @@ describe.runIf(hasRedis()).each([
     }
   }
 
+  async function stopWhileWriting(primaryPid: number): Promise<void> {
+    for (const [{ name }, writer] of writers) writer.keepWriting(name);
+    for (const [{ name }, writer] of writers) await writer.outcomeOf(name);
+    process.kill(primaryPid, 'SIGTERM');
+    await until('the primary has ended', () => !isAlive(primaryPid), patienceMs);
+    for (const writer of writers.values()) writer.endWriting();
+  }
+
   beforeAll(async () => {
     if (installed.length === 0) return;
     reader = endings.use(await Reader.withPorts());
     const [member] = blocksOf('docs/high-availability.md')[0]!.text.replaceAll(/ +#.*/g, '').split('\n');
-    const timeout = `--group-timeout ${fault === 'is slow' ? 15_000 : 2000}`;
+    const timeout = `--group-timeout ${['is slow', 'loses the reply'].includes(fault) ? 15_000 : 2000}`;
     const options = `--group-present-as-primary ${presents} --tcp-backlog ${backlog} ${timeout}`;
     for (const host of hosts) await reader.run(`${member} ${options}`, host);
     const info = (host: string): string => `${cli(host)} INFO group`;
@@ -117,12 +151,14 @@ describe.runIf(hasRedis()).each([
     await startBalancer();
     for (const library of installed) writers.set(library, new Writer(library.command(snippetOf(library))));
     for (const writer of writers.values()) await writer.succeed('before');
+    if (fault === 'is stopped') return await stopWhileWriting(primaryPid);
 
     process.kill(replicaPid, 'SIGSTOP');
     for (const [{ name }, writer] of writers) writer.increment(name);
     await reader.waitFor(`${cli(members[2])} INFO keyspace`, `keys=${installed.length + 1},`);
     // The libraries give up by their timeouts before the primary gives up the replica.
     if (fault === 'is slow') for (const [{ name }, writer] of writers) await writer.outcomeOf(name);
+    else if (fault === 'loses the reply') await reader.run(`${cli(primary)} CLIENT KILL USER default TYPE normal`);
     else process.kill(primaryPid, fault === 'dies' ? 'SIGKILL' : 'SIGSTOP');
     if (fault === 'loses its host') fillBacklog(primary);
     process.kill(replicaPid, 'SIGCONT');
@@ -130,11 +166,14 @@ describe.runIf(hasRedis()).each([
 
   afterAll(() => endings.disposeAsync());
 
-  test.for(libraries)('$name has incremented once, and it and a new client go on', async (library, { skip }) => {
+  test.for(libraries)('$name has repeated no write, and it and a new client go on', async (library, { skip }) => {
     if (!installed.includes(library)) skip('the library is not installed');
     const writer = writers.get(library)!;
     await writer.outcomeOf(library.name);
     await Promise.all([writer.succeed('after'), new Writer(writer.command).succeed('after')]);
-    expect(await reader.run(`${cli(members[2])} GET ${library.name}`)).toBe('"1"\n');
+    const count = Number(JSON.parse(await reader.run(`${cli(members[2])} GET ${library.name}`)));
+    expect(writer.stream).not.toContain('forgotten');
+    expect(count).toBeGreaterThanOrEqual(Math.max(1, writer.stream.filter((outcome) => outcome === 'ok').length));
+    expect(count).toBeLessThanOrEqual(writer.stream.length);
   });
 });

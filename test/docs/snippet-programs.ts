@@ -1,9 +1,11 @@
 /**
  * Programs around the clients' snippets. Each increments the keys in its input, and prints `ok` or `error` for each.
+ * A command that ioredis has lost track of, and that only its `commandTimeout` ends, is `forgotten`.
  */
 import { spawnSync } from 'node:child_process';
 import { createRequire } from 'node:module';
 import { delimiter, join } from 'node:path';
+import { buildGo, hasGoRedis } from '../group-clients/writers/writers.ts';
 
 export interface Library {
   /** That of its section in the manual. */
@@ -36,7 +38,8 @@ function inNode(name: string, module: string, imported: string): Library {
     (async () => {
       ${snippet}
       for await (const key of require('readline').createInterface(process.stdin)) {
-        console.log(key, await redis.incr(key).then(() => 'ok', () => 'error'));
+        const failure = (error) => (error.message === 'Command timed out' ? 'forgotten' : 'error');
+        console.log(key, await redis.incr(key).then(() => 'ok', failure));
       }
     })();`;
   return scripted(name, [process.execPath, '-e'], probe, program);
@@ -72,6 +75,18 @@ const php = (snippet: string): string => `$password = 'PASSWORD';
     }
   }`;
 
+const go = (snippet: string): string => `package main
+import ("bufio"; "context"; "fmt"; "os"; "time"; "github.com/redis/go-redis/v9")
+const password, _ = "PASSWORD", time.Second
+func main() {
+  ${snippet}
+  for keys := bufio.NewScanner(os.Stdin); keys.Scan(); {
+    outcome := "ok"
+    if client.Incr(context.Background(), keys.Text()).Err() != nil { outcome = "error" }
+    fmt.Println(keys.Text(), outcome)
+  }
+}`;
+
 /** It needs `group-present-as-primary yes`. */
 export const glide = inNode('valkey-glide', '@valkey/valkey-glide', 'GlideClient');
 
@@ -81,4 +96,5 @@ export const libraries = [
   scripted('redis-py', [process.env['TEST_PYTHON'] ?? '/usr/bin/python3', '-c'], 'import redis', python),
   scripted('redis-rb', ['ruby', '-e'], 'require "redis"', ruby),
   scripted('phpredis', ['php', '-r'], 'new Redis();', php),
+  { name: 'go-redis', isInstalled: hasGoRedis, command: (snippet: string) => [buildGo(go(snippet))] },
 ];

@@ -4,7 +4,7 @@
  * list every 25 ms, and prints `ok NUMBER` or `error TEXT`.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { copyFileSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { delimiter, join } from 'node:path';
 import { makeTempDir } from '../../support/temp-dir.ts';
@@ -29,7 +29,11 @@ export const libraries: readonly Library[] = [
   { name: 'ioredis', modes: both, find: inNode('ioredis') },
   { name: 'node-redis', modes: both, find: inNode('node-redis') },
   { name: 'valkey-glide', modes: ['address'], find: findGlide },
-  { name: 'go-redis', modes: both, find: buildGo },
+  {
+    name: 'go-redis',
+    modes: both,
+    find: () => (hasGoRedis() ? [buildGo(readFileSync(here('go-redis.go'), 'utf8'))] : undefined),
+  },
   { name: 'redis-py', modes: both, find: script('redis-py.py', ['python3', '/usr/bin/python3'], '-c', 'import redis') },
   { name: 'redis-rb', modes: both, find: script('redis-rb.rb', ['ruby'], '-e', 'require "redis"') },
   { name: 'phpredis', modes: ['address'], find: script('phpredis.php', ['php'], '--ri', 'redis') },
@@ -58,16 +62,20 @@ function findGlide() {
 }
 
 /** Debian's packages of Go libraries are in a GOPATH. There only code with a go.mod can import a major version. */
-function buildGo() {
-  const libraryPath = process.env['GOPATH'] ?? '/usr/share/gocode';
-  const isInstalled = existsSync(join(libraryPath, 'src/github.com/redis/go-redis'));
-  if (!isInstalled || spawnSync('go', ['version']).status !== 0) return undefined;
+const libraryPath = process.env['GOPATH'] ?? '/usr/share/gocode';
+
+export function hasGoRedis(): boolean {
+  return existsSync(join(libraryPath, 'src/github.com/redis/go-redis')) && spawnSync('go', ['version']).status === 0;
+}
+
+/** Returns the path of the program. */
+export function buildGo(source: string): string {
   const root = makeTempDir('go');
   const cwd = join(root, 'src/writer');
   mkdirSync(cwd, { recursive: true });
   writeFileSync(join(cwd, 'go.mod'), 'module writer\n');
-  copyFileSync(here('go-redis.go'), join(cwd, 'main.go'));
+  writeFileSync(join(cwd, 'main.go'), source);
   const env = { ...process.env, GOPATH: root + delimiter + libraryPath, GO111MODULE: 'off' };
   execFileSync('go', ['build', '-o', 'writer'], { cwd, env });
-  return [join(cwd, 'writer')];
+  return join(cwd, 'writer');
 }
