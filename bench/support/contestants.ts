@@ -39,9 +39,7 @@ export function tessera(shards: number | undefined, doors?: number): Contestant 
     kind: 'tessera', name: ['Tessera', ...counts].join(', '),
     start: (config, port, environment) => {
       const threads = { 'io-threads': String(doors ?? usualDoors(thisHost())), ...(doors === undefined && onDemand) };
-      // The tests' servers would do without the default compression under a maxmemory.
-      const defaults = { ...threads, 'value-compression': 'yes' };
-      return startTessera(startOptions({ ...defaults, ...config }, port, shards, environment));
+      return startTessera(startOptions({ ...threads, ...config }, port, shards, environment));
     },
   };
 }

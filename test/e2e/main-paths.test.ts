@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { MixedCluster, type ClusterMember } from '../cluster/mixed-cluster.ts';
 import { gatherCrowd } from '../support/crowd.ts';
 import { claimPort } from '../support/free-port.ts';
+import { noise } from '../support/noise.ts';
 import { encodeCommand, type RespClient } from '../support/resp-client.ts';
 import { decodeReply } from '../support/resp-reply.ts';
 import type { Server } from '../support/server.ts';
@@ -13,8 +14,8 @@ import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
 
 const keys = Array.from({ length: 2000 }, (_, i) => `key:${i}`);
-const valueOf = (key: string): string => key.padEnd(1000, 'x');
-const fill = (client: RespClient) => client.pipeline(keys.map((key) => ['SET', key, valueOf(key)]));
+const valueOf = (key: string): string => noise(1000, key).toString('latin1');
+const fill = (client: RespClient) => client.pipeline(keys.map((key) => ['SET', key, noise(1000, key)]));
 const next = async (client: RespClient) => decodeReply((await client.readReply()) as Buffer);
 const say = async (client: RespClient, line: string) => String(await client.callRaw(...line.split(' '))).trimEnd();
 
@@ -84,12 +85,12 @@ describe('a server of a large host', () => {
   test('evicts at maxmemory', async () => {
     const [client] = two();
     const limit = Number(await fieldOf(client, 'used_memory')) + 1_000_000;
-    await say(client, `CONFIG SET maxmemory ${limit} maxmemory-policy allkeys-lru value-compression no`);
+    await say(client, `CONFIG SET maxmemory ${limit} maxmemory-policy allkeys-lru`);
     expect(new Set(await fill(client))).toEqual(new Set(['OK']));
     await until('it is within its limit', async () => Number(await fieldOf(client, 'used_memory')) <= limit);
     const [kept, evicted] = [Number(await client.call('DBSIZE')), Number(await fieldOf(client, 'evicted_keys'))];
     expect([kept > 0, evicted > 0, kept + evicted]).toEqual([true, true, keys.length]);
-    await say(client, 'CONFIG SET maxmemory 0 value-compression yes');
+    await say(client, 'CONFIG SET maxmemory 0');
   });
 });
 

@@ -177,7 +177,9 @@ export class Paths {
 
   /** Whatever may go to disk does, and is saved from there. */
   async #cold(): Promise<void> {
-    const config = { 'cold-directory': this.#newDir(), maxmemory: '8mb', 'maxmemory-cold': '64gb' };
+    const limits = { maxmemory: '8mb', 'maxmemory-cold': '64gb' };
+    // The data sets shrink to almost nothing, which would leave no large value for the disk.
+    const config = { 'cold-directory': this.#newDir(), ...limits, 'value-compression': 'no' };
     const node = await this.#load(config);
     await this.#observer.during('SAVE with cold values', [node], () => ask(node.client, 'SAVE'));
     await this.#restart('start with cold values', node, config);

@@ -19,7 +19,7 @@ import { RespClient } from './resp-client.ts';
 import { configure, readSettings, readState, resetServer, resetStatistics } from './server-reset.ts';
 import type { ServerState, Settings } from './server-reset.ts';
 import { Server } from './server.ts';
-import { plainAtLimit, startRedis, startTessera, subjectIsRedis } from './start-server.ts';
+import { startRedis, startTessera, subjectIsRedis } from './start-server.ts';
 import { removeTempDir } from './temp-dir.ts';
 import { drawThreads } from './thread-mix.ts';
 import { patienceMs, until } from './until.ts';
@@ -63,7 +63,7 @@ export async function borrowTessera({ shards, config = {} }: BorrowOptions = {})
   process.kill(server.pid, 'SIGCONT');
   try {
     await withClient(port, async (client) => {
-      await configure(client, { ...plainAtLimit(config), ...config });
+      await configure(client, config);
       // Once this line has come through the pipe, so have all lines of earlier loans.
       const mark = `lent on port ${port}`;
       await client.call('DEBUG', 'LOG', mark);

@@ -28,6 +28,8 @@ export interface StartOptions {
   readonly unixSocket?: boolean;
   /** True to have Tessera started as operators do, with the options for a server that runs for long. It takes half as much processor time again. */
   readonly asOperatorsDo?: boolean;
+  /** The root of another source tree, which has been built, to start its Tessera. */
+  readonly checkout?: string | undefined;
   /** Data directory; a new temporary one when absent. */
   readonly dir?: string;
   /** Port to use again after a crash. */
@@ -87,12 +89,6 @@ export async function startProgram(command: string, options: StartOptions = {}):
   return await launch({ program: command, words: [], environment: {} }, prepared, options);
 }
 
-/** Turns compression off if `config` limits memory. Tests reach a limit with filler text, which shrinks to nothing. */
-export function plainAtLimit(config: object): Record<string, string> {
-  const hasLimit = Object.keys(config).some((name) => /^(database-)?maxmemory(-process)?$/.test(name));
-  return hasLimit && process.env['TESSERA_COMPRESS_ALL'] === undefined ? { 'value-compression': 'no' } : {};
-}
-
 /** Tessera from this source tree, ready. Unless the test says otherwise, thread-mix.ts decides on its doors and shards. */
 export async function startTessera(options: StartOptions = {}): Promise<Server> {
   const shards = options.shards === undefined ? {} : { shards: String(options.shards) };
@@ -103,10 +99,9 @@ export async function startTessera(options: StartOptions = {}): Promise<Server> 
   const defaults = { save: '', 'enable-debug-command': 'yes', 'search-timeout': '0', 'io-threads-always-active': isAlwaysActive, ...threads };
   // Like all other servers of tests, members write no files unless they are told to.
   const isMember = options.config?.['group'] !== undefined || options.config?.['sync-replication'] === 'yes';
-  const plain = plainAtLimit(options.config ?? {});
-  const config = { ...(isMember && { appendonly: 'no' }), ...plain, ...options.config, ...everyTessera.config };
+  const config = { ...(isMember && { appendonly: 'no' }), ...options.config, ...everyTessera.config };
   const prepared = await prepare({ ...options, config }, defaults);
-  const server = await launch(tesseraCommand(options.asOperatorsDo), prepared, options);
+  const server = await launch(tesseraCommand(options), prepared, options);
   everyTessera.onStarted?.(server);
   return server;
 }
@@ -117,9 +112,9 @@ export async function startFromFile(path: string, port: number, ...directives: r
 }
 
 /** While vitest runs, there is a bundle as new as the sources (build-program.ts). The launcher finds out what there is. */
-function tesseraCommand(asOperatorsDo = process.env['VITEST'] === undefined): LaunchCommand {
-  if (asOperatorsDo) return { program: 'sh', words: [join(root, 'src/launch.sh')], environment: {} };
-  const command = quickCommand(root);
+function tesseraCommand({ asOperatorsDo = process.env['VITEST'] === undefined, checkout = root }: StartOptions = {}) {
+  if (asOperatorsDo) return { program: 'sh', words: [join(checkout, 'src/launch.sh')], environment: {} };
+  const command = quickCommand(checkout);
   return { ...command, words: [...shortLifeOptions, ...command.words] };
 }
 

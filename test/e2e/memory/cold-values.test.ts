@@ -3,7 +3,8 @@ import { mkdirSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { isLong, sized } from '../../support/long-run.ts';
-import type { RespClient } from '../../support/resp-client.ts';
+import { noise } from '../../support/noise.ts';
+import type { RespClient, Word } from '../../support/resp-client.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
 import type { Server } from '../../support/server.ts';
 import { pass } from '../../support/server-time.ts';
@@ -19,11 +20,11 @@ const testMs = 180_000;
 const config = { appendonly: 'yes', appendfsync: 'no', maxmemory: String(memory), 'cold-directory': 'cold' };
 
 /** The command that makes a key, of five types by turns, each of about a kilobyte. */
-function making(i: number): string[] {
-  const parts = Array.from({ length: partCount }, (_, part) => `${i}:${part}:`.padEnd(partBytes, 'x'));
+function making(i: number): Word[] {
+  const parts = Array.from({ length: partCount }, (_, part) => noise(partBytes, `${i}:${part}`));
   const key = `key:${i}`;
   return [
-    ['SET', key, parts.join('')], ['RPUSH', key, ...parts], ['SADD', key, ...parts], ['HSET', key, ...parts], ['ZADD', key, ...parts.flatMap((part, at) => [String(at), part])],
+    ['SET', key, Buffer.concat(parts)], ['RPUSH', key, ...parts], ['SADD', key, ...parts], ['HSET', key, ...parts], ['ZADD', key, ...parts.flatMap((part, at) => [String(at), part])],
   ][i % 5]!;
 }
 
@@ -151,7 +152,7 @@ test.runIf(isLong)('consumers of a stream keep the times at which they were acti
   const server = await startTessera({ shards: 2, config });
   const client = await connect(server);
   const described = async (key: string): Promise<unknown> => await client.call('XINFO', 'STREAM', key, 'FULL');
-  await client.pipeline([['XADD', 'a', '1-1', 'field', 'x'.repeat(20_000)], ['XGROUP', 'CREATE', 'a', 'g', 0], read('once')]);
+  await client.pipeline([['XADD', 'a', '1-1', 'field', noise(20_000)], ['XGROUP', 'CREATE', 'a', 'g', 0], read('once')]);
   await pass(client, 1000);
   await client.pipeline([read('once'), read('never')]);
   const [original, payload] = [await described('a'), await client.callRaw('DUMP', 'a')];
@@ -200,7 +201,7 @@ test('with a full disk, a write evicts about one value of its size, and not ever
   expect(await client.call('DEBUG', 'FREEZE-TIME', 1)).toBe('OK');
   const counts: number[] = [];
   for (let i = 0; i < 250; i++) {
-    expect(await client.call('SET', `key:${i}`, 'x'.repeat(mib / 4))).toBe('OK');
+    expect(await client.call('SET', `key:${i}`, noise(mib / 4))).toBe('OK');
     counts.push(Number(await client.call('DBSIZE')));
   }
   expect(Math.max(...counts) - Math.min(...counts.slice(100))).toBeLessThan(10);

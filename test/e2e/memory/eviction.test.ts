@@ -3,7 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { isLong, longOnly, sized } from '../../support/long-run.ts';
-import type { RespClient } from '../../support/resp-client.ts';
+import { noise } from '../../support/noise.ts';
+import type { RespClient, Word } from '../../support/resp-client.ts';
 import { borrowTessera } from '../../support/server-pool.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
@@ -11,7 +12,7 @@ import { until } from '../../support/until.ts';
 const mib = 2 ** 20;
 const keyCount = sized(28_000, 40_000);
 const keysPerBatch = 500;
-const value = 'x'.repeat(100);
+const value = noise(100);
 
 async function infoNumber(client: RespClient, name: string, section = 'default'): Promise<number> {
   return Number(new RegExp(`^${name}:(\\d+)`, 'm').exec(String(await client.call('INFO', section)))![1]);
@@ -21,8 +22,8 @@ async function keysOf(client: RespClient): Promise<string[]> {
   return (await client.call('KEYS', '*') as string[]).toSorted();
 }
 
-function sets(prefix: string, count: number): string[][] {
-  return Array.from({ length: count }, (_, i) => ['SET', `${prefix}${i}`, 'x'.repeat(7000), 'EX', '1000']);
+function sets(prefix: string, count: number): Word[][] {
+  return Array.from({ length: count }, (_, i) => ['SET', `${prefix}${i}`, noise(7000, i), 'EX', '1000']);
 }
 
 test.runIf(isLong)('a full cache evicts keys while it is written, and at once when its limit is lowered', async () => {
@@ -58,7 +59,7 @@ test.runIf(isLong)('a full cache evicts keys while it is written, and at once wh
 test.each([1, ...longOnly(4)])('a full cache that has had nothing to evict goes on evicting later (%i shards)', async (shards) => {
   const server = await borrowTessera({ shards, config: { maxmemory: '3mb', 'maxmemory-policy': 'volatile-lru' } });
   const client = await connect(server);
-  await client.call('SET', 'lasting', 'x'.repeat(4 * mib));
+  await client.call('SET', 'lasting', noise(4 * mib));
   expect(String(await client.callRaw('SET', 'refused', value))).toMatch(/^-OOM/);
   await client.call('DEL', 'lasting');
   await client.pipeline(sets('cached:', 1000));
@@ -135,7 +136,7 @@ test.each<Limit>([
   // Access clocks count seconds.
   await sleep(1100);
   await client.pipeline([['RPUSH', 'queue', 'job'], ['EXPIRE', 'queue', '1000']]);
-  for (let i = 0; i < 12; i++) await client.call('RPUSH', 'queue', ...Array.from({ length: 100 }, () => 'j'.repeat(1000)));
+  for (let i = 0; i < 12; i++) await client.call('RPUSH', 'queue', ...Array.from({ length: 100 }, (__, j) => noise(1000, j)));
   const hot = sets('{hot}', 200);
   for (const command of hot) await client.call(...command);
   await until('memory is near its limit', async () => await infoNumber(client, 'used_memory') <= 9 * mib);
@@ -155,10 +156,11 @@ test.runIf(isLong)('memory is never above the limit by more than a hundredth and
   const [writer, watcher] = [await connect(server), await connect(server)];
   const random = new Random(22);
   const [batchSize, valueBytesMax] = [50, 4000];
-  const batch = (): string[][] => Array.from({ length: batchSize }, () => {
+  const batch = (): Word[][] => Array.from({ length: batchSize }, () => {
     const key = `key:${random.below(keyCount)}`;
-    const text = 'x'.repeat(random.below(valueBytesMax));
-    return [['SET', key, text], ['APPEND', key, text], ['SADD', `set:${key}`, ...Array.from({ length: 20 }, (_, i) => `${i}${text.slice(0, 100)}`)]][random.below(3)]!;
+    const bytes = noise(random.below(valueBytesMax), random.uint32());
+    const members = Array.from({ length: 20 }, (_, i) => noise(100, `${key} ${i}`));
+    return [['SET', key, bytes], ['APPEND', key, bytes], ['SADD', `set:${key}`, ...members]][random.below(3)]!;
   });
   const usedBytes: number[] = [];
   for (let round = 0; round < 200; round++) {

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
 import { askRedisFiles } from '../../formats/redis-files.ts';
 import { isLong } from '../../support/long-run.ts';
+import { noise } from '../../support/noise.ts';
 import { hasRedis } from '../../support/redis-binary.ts';
 import { encodeCommand, type RespClient, type Word } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
@@ -58,7 +59,7 @@ describe('files of redis-server', () => {
   });
 
   test.runIf(isLong)('load whole with a maxmemory that is too small for them, which holds again afterwards', async () => {
-    const values = Array.from({ length: 40 }, (_, i): Word[] => ['SET', `key ${i}`, 'x'.repeat(50_000)]);
+    const values = Array.from({ length: 40 }, (_, i): Word[] => ['SET', `key ${i}`, noise(50_000, i)]);
     await use({ dir: directoryWith(...values), config: { appendonly, maxmemory: '1mb' } }, async (client) => {
       expect(await client.call('DBSIZE')).toBe(40);
       expect(await client.call('SET', 'more', 1)).toMatchObject({ text: expect.stringMatching(/^OOM /) });

@@ -3,6 +3,7 @@ import { beforeAll, beforeEach, expect, test } from 'vitest';
 import { migrate } from '../../cluster/migration-support.ts';
 import { MixedCluster } from '../../cluster/mixed-cluster.ts';
 import { isLong } from '../../support/long-run.ts';
+import { noise } from '../../support/noise.ts';
 import type { RespClient } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
@@ -94,10 +95,11 @@ test.runIf(isLong)('documents go to disk and come back to be read and changed', 
   const cold = await startTessera({ shards: 1, config: { maxmemory: String(2 ** 20), 'cold-directory': 'cold' } });
   const user = await connect(cold);
   const keys = Array.from({ length: 30 }, (_, i) => `k${i}`);
-  for (const key of keys) await user.call('JSON.SET', key, '$', large);
+  const text = JSON.stringify({ ...JSON.parse(large), image: noise(60_000).toString('base64') });
+  for (const key of keys) await user.call('JSON.SET', key, '$', text);
   await until('documents are on disk', async () => /cold_keys:[1-9]\d/.test(String(await user.call('INFO', 'everything'))));
   for (const key of keys) expect(await user.call('JSON.NUMINCRBY', key, '$.n', 1)).toBe('[2]');
-  expect(await user.call('JSON.MGET', ...keys, '.')).toEqual(keys.map(() => large.replace('1', '2')));
+  expect(await user.call('JSON.MGET', ...keys, '.')).toEqual(keys.map(() => text.replace('1', '2')));
   await cold.stop();
 });
 
