@@ -73,6 +73,7 @@ jobs:
           - { name: groups, run: 'crash -- --seed $SEED --group 300 --of tessera' }
           - { name: soak, run: 'soak -- --seed $SEED --seconds 3600' }
           - { name: fuzz, run: 'fuzz -- --seed $SEED --seconds 1800' }
+          - { name: memory limits, run: 'fuzz:memory -- --seed $SEED --minutes 60' }
     steps:
       - uses: actions/checkout@v6
       - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends redis-server redis-tools iproute2

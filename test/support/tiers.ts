@@ -16,6 +16,7 @@ export const mainPaths: readonly string[] = [
   'e2e/main-paths',
   'e2e/messages/ioredis-messages',
   'e2e/cli/status',
+  'generator/memory/memory',
   'application/sessions',
 ];
 
