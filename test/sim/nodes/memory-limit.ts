@@ -2,6 +2,7 @@
 import { fail } from '../violation.ts';
 import type { Words } from './connection.ts';
 import type { Node } from './node.ts';
+import type { Directives } from './plan.ts';
 import type { Task, World } from './world.ts';
 
 /** How far the limit is above the memory in use when it is set. */
@@ -37,6 +38,11 @@ export class MemoryLimit {
     if (this.#policy === 'noeviction') this.#world.causes.plant('memory limit');
     this.#world.note('--', `${this.#node.name} is limited to ${this.#limitBytes} bytes with ${this.#policy}`);
     yield* this.#configure(this.#limitBytes);
+  }
+
+  /** The directives that give another node, or another start, this `maxmemory`. */
+  get directives(): Directives {
+    return { maxmemory: this.#limitBytes, 'maxmemory-policy': this.#policy };
   }
 
   lift(): Task {
@@ -78,6 +84,13 @@ export class MemoryLimit {
     yield* this.#node.insist(['CONFIG', 'SET', 'value-compression', 'no', 'maxmemory-cold', 1]);
     yield* this.checkUnderLoad(writeBytes, reads);
     yield* this.#node.insist(['CONFIG', 'SET', ...ways]);
+  }
+
+  /** A node that has just loaded the data under `directives` is within the margin too. */
+  *checkLoaded(node: Node, writeBytes: number): Task {
+    const usedBytes = Number((yield* node.info('memory'))['used_memory']);
+    if (usedBytes <= this.#limitBytes + this.#marginBytes(writeBytes) || this.#world.isDisturbed) return;
+    fail('memory', `${node.name} uses ${usedBytes} bytes after a load, with a limit of ${this.#limitBytes}`);
   }
 
   /** Once clients rest, a policy that evicts brings memory below the limit. */

@@ -11,6 +11,7 @@ import { checkCopies, checkRestart } from './end-checks.ts';
 import { MemoryLimit, roomBytes } from './memory-limit.ts';
 import type { Node } from './node.ts';
 import { ownerOf, type Pair, primariesOf, settle } from './operator.ts';
+import { Overcommit } from './overcommit.ts';
 import { fetchDataSet, migrate, resynchronize, saveInBackground } from './progress.ts';
 import { checkReplicaRules } from './replica-rules.ts';
 import { type Request, type Requests, unchecked } from './requests.ts';
@@ -55,6 +56,9 @@ export class Routine {
   *play(): Task<Pair[]> {
     const [world, data, limit] = [this.#world, this.#data, this.#limit];
     world.note('--', `routine phase at ${this.#node.name}`);
+    // In that mode each command walks through all keys.
+    if (world.plan.isCold) for (const each of world.nodes) yield* each.insist(['DEBUG', 'SET-ALL-COLD', 0]);
+    if (world.has('compression') && limit !== undefined) yield* this.#overcommit();
     if (!world.isDisturbed) world.causes.clear();
     yield* this.#load();
     if (limit !== undefined) yield* limit.set();
@@ -80,12 +84,24 @@ export class Routine {
     return pairs;
   }
 
+  *#overcommit(): Task {
+    const [world, node] = [this.#world, this.#node];
+    yield* this.#empty();
+    // Only the limit is to compress values.
+    yield* node.insist(['CONFIG', 'SET', 'value-compression-idle', 300]);
+    const pair = this.#pairs.find(({ primary }) => primary === node)!;
+    yield* new Overcommit(world, pair, this.#prefixes[0]!).play();
+    yield* node.insist(['CONFIG', 'SET', 'value-compression-idle', node.directives['value-compression-idle']!]);
+  }
+
+  *#empty(): Task {
+    if (this.#world.has('indexes')) yield* this.#node.ask(['FT.DROPINDEX', 'colors']);
+    yield* this.#world.all(primariesOf(this.#pairs).map((primary) => primary.ask(['FLUSHALL', 'SYNC'])));
+  }
+
   *#load(): Task {
     const [world, node] = [this.#world, this.#node];
-    // In that mode each command walks through all keys.
-    if (world.plan.isCold) for (const each of world.nodes) yield* each.insist(['DEBUG', 'SET-ALL-COLD', 0]);
-    if (world.has('indexes')) yield* node.ask(['FT.DROPINDEX', 'colors']);
-    yield* world.all(primariesOf(this.#pairs).map((primary) => primary.ask(['FLUSHALL', 'SYNC'])));
+    yield* this.#empty();
     if (this.#limit !== undefined && world.plan.topology === 'single') yield* this.#leaveNothingToEvict();
     yield* define(world, this.#pairs, true);
     for (const prefix of this.#prefixes) {
