@@ -37,14 +37,16 @@ export async function rehearseFor(
   const sequel = idleTime && { begin: report, next: () => idleTime.next() };
   const ended = import('./rehearse.ts')
     .then(async ({ rehearse }) => report(await rehearse(model, length.passesMax, isOver, sequel)))
-    .then(async () => {
-      if (!idleTime || !(await idleTime.next())) return;
-      shrinkHeap();
-      trimAllocator();
-    })
+    .then(() => returnGarbage(idleTime))
     .catch((error: unknown) =>
       logger.warning('The warm-up has failed, so the first requests will be slower', { error }),
     );
   await Promise.race([mayOpen.promise, ended]);
   return { ended };
+}
+
+async function returnGarbage(idleTime: IdleTime | undefined): Promise<void> {
+  if (idleTime === undefined || !(await idleTime.next())) return;
+  shrinkHeap();
+  trimAllocator();
 }
