@@ -234,8 +234,8 @@ export class Executor {
     if (changeMark.isSet && !this.#hasParts) {
       const count = changeCountOf(call);
       stats.f64[Counter.changes]! += count;
-      // A read changes data too when it finds a key expired.
-      const isWrite = count > 0 && (flagsOf[call.id]! & CommandFlag.write) !== 0;
+      // A read changes data too when it finds a key expired. A primary's stream does not tell who has written.
+      const isWrite = count > 0 && (flagsOf[call.id]! & CommandFlag.write) !== 0 && call.nowMs !== 0;
       if (isWrite && !call.noTouch && !this.#accounting.isInternal) stats.countWrite(call.db);
     }
     const replyBytes = this.#stream.written(this.#reply) - written;
