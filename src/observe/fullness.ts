@@ -8,6 +8,9 @@ export interface Fullness {
   readonly share: number;
 }
 
+/** For a moment the process may leave no room at all, and such a spike would hide all else in a graph. */
+const shareMax = 2;
+
 export function fullnessOf(source: InfoSource): Fullness {
   const { keyspaces, control, freeableBytes = 0 } = source.pool;
   const { maxmemory } = source.config.values;
@@ -16,5 +19,5 @@ export function fullnessOf(source: InfoSource): Fullness {
   const limitBytes = Math.min(maxmemory, ofProcessBytes) || maxmemory || ofProcessBytes;
   const uncountedBytes = keyspaces.reduce((sum, { unlinked }) => sum + unlinked.uncountedBytes, 0);
   const heldBytes = Math.max(0, usedBytesOf(source) - uncountedBytes - freeableBytes);
-  return { limitBytes, share: limitBytes === 0 ? 0 : heldBytes / limitBytes };
+  return { limitBytes, share: limitBytes === 0 ? 0 : Math.min(shareMax, heldBytes / limitBytes) };
 }

@@ -76,3 +76,8 @@ test('a server that refuses writes is full', async () => {
   for (let i = 0; String(await client.callRaw('SET', i, randomBytes(20_000))) === '+OK\r\n'; i++);
   expect(await figure('maxmemory_fullness')).toBeGreaterThan(0.99);
 });
+
+test('the figure ends at 2', async () => {
+  await client.call('CONFIG', 'SET', 'maxmemory', limitBytes / 16);
+  expect(await figure('maxmemory_fullness')).toBe(2);
+});
