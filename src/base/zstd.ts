@@ -9,6 +9,7 @@
 import { assert } from './assert.ts';
 import { copyUnshared } from './copy-bytes.ts';
 import { type Ffi, linuxFfi, pointer } from './ffi.ts';
+import { ScratchBuffer } from './scratch-buffer.ts';
 import { ZstdContexts } from './zstd-contexts.ts';
 
 export interface Dictionary {
@@ -41,8 +42,6 @@ export interface Zstd {
 
 /** The tables of a dictionary are made once, so it can afford a more thorough search. */
 const [level, dictionaryLevel] = [1, 3];
-/** Memory for frames up to this size is kept. */
-const keptBytes = 256 * 1024;
 /** The headers, and some room that zstd needs behind the end of a frame. */
 const spareBytes = 64;
 /** Enough for any size at these levels. Only what is used takes memory. */
@@ -65,7 +64,7 @@ export const portableZstd: Zstd = {
 };
 
 let chosen: Zstd | undefined;
-let kept: Buffer | undefined;
+const frames = new ScratchBuffer();
 
 export function zstd(): Zstd {
   return (chosen ??= directZstd() ?? portableZstd);
@@ -79,7 +78,7 @@ export function pack(
   by = zstd(),
 ): Uint8Array | undefined {
   const shrunkBytesMax = Math.max(0, Math.min(mostBytes, plain.length - 1));
-  const frame = frameOf(shrunkBytesMax + spareBytes);
+  const frame = frames.of(shrunkBytesMax + spareBytes);
   const end = by.compress(plain, frame, shrunkBytesMax + spareBytes, dictionary);
   const isOneBlock = plain.length <= oneBlockBytesMax;
   const blockAt = headerBytesOf(frame[4]!);
@@ -97,7 +96,7 @@ export function unpack(
 ): void {
   if (packedBytes === plainBytes) return target.set(bytes.subarray(at, at + plainBytes));
   const start = frameHeaderBytes + (plainBytes <= oneBlockBytesMax ? blockHeaderBytes : 0);
-  const frame = frameOf(start + packedBytes + spareBytes);
+  const frame = frames.of(start + packedBytes + spareBytes);
   writeWord(frame, 0, magic);
   frame[4] = descriptor;
   writeWord(frame, 5, plainBytes);
@@ -107,10 +106,6 @@ export function unpack(
     by.decompress(frame, start + packedBytes, target, dictionary) === plainBytes,
     'a frame holds what was packed',
   );
-}
-
-function frameOf(bytes: number): Buffer {
-  return bytes > keptBytes ? Buffer.allocUnsafeSlow(bytes) : (kept ??= Buffer.allocUnsafeSlow(keptBytes));
 }
 
 /** Returns the length of a frame's header, which names no dictionary, by its descriptor. */

@@ -6,6 +6,7 @@
  *   record   varints: the length of the flat form (flat-form.ts), the granules that the key took before, and for a
  *            collection the number of its elements; then the packed flat form (base/zstd.ts)
  */
+import { ScratchBuffer } from '../base/scratch-buffer.ts';
 import { type Dictionary, pack, unpack } from '../base/zstd.ts';
 import type { DictionaryTrainer, Shown } from '../cold/dictionary-trainer.ts';
 import type { Arena } from '../memory/arena.ts';
@@ -26,9 +27,7 @@ export const smallBytesMax: number = 32 * 1024;
 export const commandBytesMax: number = 256 * 1024;
 /** A dictionary gains next to nothing for a larger value, and slows its compression. */
 const dictionaryUseBytesMax = 16 * 1024;
-/** Memory for decompressed values up to this size is kept. */
-const keptBytes = 256 * 1024;
-let kept: Buffer | undefined;
+const decompressed = new ScratchBuffer();
 
 /** A value that is to be compressed. The same object serves many. */
 export interface FlatValue extends Shown {
@@ -158,7 +157,7 @@ export class CompressedValues {
   /** Returns that form, which is valid until the next one is read. */
   read(entry: number): Buffer {
     const bytes = this.plainBytes(entry);
-    const plain = bytes > keptBytes ? Buffer.allocUnsafeSlow(bytes) : (kept ??= Buffer.allocUnsafeSlow(keptBytes));
+    const plain = decompressed.of(bytes);
     this.readInto(entry, plain);
     return plain.subarray(0, bytes);
   }

@@ -13,6 +13,7 @@ import { beginEffect, logBlessedValue, noteChange, removeTarget } from '../log-c
 /** The most elements of one effect, so that it is read again with little memory. */
 const elementsPerEffect = 1024;
 const element = new ListpackValue();
+const nothing = new Uint8Array(0);
 /** The elements that are to be stored. */
 export const stored = new ByteStrings();
 const source = {
@@ -35,6 +36,9 @@ function replaceOld(call: Call, destination: number): void {
   } catch (error) {
     keyspace.discard(fresh);
     throw error;
+  } finally {
+    // The element would keep the buffer of `stored` from being collected.
+    element.setString(nothing, 0, 0);
   }
   const old = call.peek(destination);
   keyspace.install(call.db, call.slotOf(destination), old, fresh);

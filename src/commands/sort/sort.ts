@@ -7,6 +7,8 @@ import { parseDouble } from '../../base/parse-double.ts';
 import { ByteStrings } from '../../structures/byte-strings.ts';
 import { type Compare, DistributionSort } from '../../structures/distribution-sort.ts';
 import { typeOf, ValueType } from '../../keyspace/entry.ts';
+import { expandedBytes } from '../../keyspace/expanded-bytes.ts';
+import { assureProcessRoom } from '../../keyspace/process-room.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { Call } from '../call/call.ts';
 import { Extent } from '../call/extent-kinds.ts';
@@ -110,6 +112,12 @@ function sortEntry(call: Call, entry: number, request: SortRequest): Sorted | un
   const length = liveLength(call, keyspace, entry);
   const isSet = entry !== 0 && typeOf(keyspace.arena, entry) === ValueType.set;
   const { first, count } = limit(request, length);
+  if (entry !== 0 && length > 0) {
+    const copiedCount = request.isUnsorted && !isSet ? count : length;
+    // The wanted elements are copied once more into a reply, and twice into a destination.
+    const copyCount = copiedCount + count * (request.destination === 0 ? 1 : 2);
+    assureProcessRoom(call.control.memory.process, (expandedBytes(keyspace, entry) / length) * copyCount);
+  }
   if (request.isUnsorted && !isSet) {
     const { isDescending: isBackwards } = request;
     if (count > 0) loadRange(keyspace, entry, { index: isBackwards ? length - 1 - first : first, count, isBackwards }, elements);

@@ -112,6 +112,26 @@ describe.runIf(memoryReturn() !== undefined)('within its limit', () => {
     expect(peakBytesOf(server)).toBeLessThan(limitBytes);
   });
 
+  test('a transaction that changes many large compressed values fits on a nearly full server', async () => {
+    const [server, client] = await start();
+    const keys = Array.from({ length: 150 }, (_, i) => `text:${i}`);
+    for (const key of keys) await client.call('SET', key, 'abcdefghij'.repeat(100_000));
+    expect(await fill(client, 50_000, limitBytes / 2)).toBeGreaterThan(0);
+    await client.call('DEL', ...Array.from({ length: 300 }, (_, i) => `50000:${i % 15}:${Math.floor(i / 15)}`));
+    await until('writes resume', async () => String(await client.callRaw('SET', 'a', 'b')) === '+OK\r\n');
+    const replies = await client.pipeline([['MULTI'], ...keys.map((key) => ['APPEND', key, 'x']), ['EXEC']]);
+    expect(replies.at(-1)).toEqual(keys.map(() => 1_000_001));
+    expect(peakBytesOf(server)).toBeLessThan(limitBytes);
+  });
+
+  test('a SORT whose copies would not fit is refused, and one of a part is served', async () => {
+    const [server, client] = await start();
+    for (let i = 0; i < 400; i++) await client.call('RPUSH', 'l', ...Array(100).fill('abcdefghij'.repeat(200)));
+    expect(String(await client.callRaw('SORT', 'l', 'BY', 'nosort', 'STORE', 'sorted'))).toMatch(/^-OOM/);
+    expect(await client.call('SORT', 'l', 'BY', 'nosort', 'LIMIT', 0, 1000, 'STORE', 'sorted')).toBe(1000);
+    expect(peakBytesOf(server)).toBeLessThan(limitBytes);
+  });
+
   test('JSON that does not fit is refused, and a deletion during a snapshot fits', async () => {
     const [server, client] = await start();
     const keys = await copyUntil(client, limitBytes * 0.45);

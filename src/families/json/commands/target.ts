@@ -1,9 +1,7 @@
 /** What all JSON commands share: their key, path and value arguments, and how a JsonError becomes their reply. */
 import type { Call } from '../../../commands/call/call.ts';
-import { changeMark } from '../../../keyspace/change-mark.ts';
 import { typeOf } from '../../../keyspace/entry.ts';
-import { ArenaFullError } from '../../../memory/arena.ts';
-import { allowance } from '../../../memory/growth.ts';
+import { assureProcessRoom } from '../../../keyspace/process-room.ts';
 import * as general from '../../../protocol/errors.ts';
 import { type Handler, typeNamed } from '../../family-code.ts';
 import { Draft } from '../document/draft.ts';
@@ -103,13 +101,9 @@ export function renewBudget(call: Call): void {
  */
 export function parseArgument(call: Call, i: number): void {
   const length = call.length(i);
-  assureProcessRoom(call, 2 * length);
+  assureProcessRoom(call.control.memory.process, 2 * length);
   draft.parse(call.bytes, call.offset(i), length);
-  assureProcessRoom(call, draft.length + draft.slotCount * bytesPerSlot);
-}
-
-function assureProcessRoom({ control }: Call, bytes: number): void {
-  if (allowance.mayRefuse && !changeMark.isSet && !control.memory.process.fits(bytes)) throw new ArenaFullError(bytes);
+  assureProcessRoom(call.control.memory.process, draft.length + draft.slotCount * bytesPerSlot);
 }
 
 /** Returns argument `i` as an integer, which need not be exact beyond 2^53. */
