@@ -61,9 +61,18 @@ export async function openSteadyQueues(folder: string, port: number, count: numb
   const workers = queues.map(({ name }) => new Worker(name, work, { connection, concurrency: 10 }));
   await Promise.all(workers.map((worker) => worker.waitUntilReady()));
   return {
-    add: (number) => queues[number % count]!.add('mail', { fails: number % 50 === 1, text: 'v'.repeat(220) }, {
-      attempts: 2, backoff: 20, removeOnComplete: 100, delay: number % 11 === 0 ? 100 : 0, priority: number % 7 === 0 ? 2 : 0,
-    }),
+    add: (number) =>
+      queues[number % count]!.add(
+        'mail',
+        { fails: number % 50 === 1, text: 'v'.repeat(220) },
+        {
+          attempts: 2,
+          backoff: 20,
+          removeOnComplete: 100,
+          delay: number % 11 === 0 ? 100 : 0,
+          priority: number % 7 === 0 ? 2 : 0,
+        },
+      ),
     close: async () => {
       const completedCount = doneCount;
       await Promise.all([...workers, ...queues].map((client) => client.close()));

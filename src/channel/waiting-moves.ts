@@ -1,6 +1,7 @@
 /**
  * Counts the clients that wait in BLMOVE or a similar command, by the slots and shards of their two keys. Doors read
- * the counts without a lock, to find the shards that a push needs for serving such a client (door/judge/write-order.ts).
+ * the counts without a lock, to find the shards that a push needs for serving such a client
+ * (door/judge/write-order.ts).
  *
  * Only the door of a client changes its entry.
  */

@@ -1,7 +1,7 @@
 /**
- * The effects that make a key of a payload, whatever was there before. No effect may reach 2 GiB, so a larger payload is
- * cut into pieces, which are pushed onto a list under the key, and RESTORE with JOIN makes the value of them. Only Tessera
- * knows that option.
+ * The effects that make a key of a payload, whatever was there before. No effect may reach 2 GiB, so a larger payload
+ * is cut into pieces, which are pushed onto a list under the key, and RESTORE with JOIN makes the value of them. Only
+ * Tessera knows that option.
  */
 import type { Effects } from '../effects/effects.ts';
 import { isBlessed, keyLength, keyOffset, type NextExpiry } from '../keyspace/entry.ts';

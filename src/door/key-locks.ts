@@ -30,7 +30,9 @@ export class KeyLocks {
   readonly #onLock: () => void;
   readonly #waiters: (() => void)[] = [];
 
-  /** Shards read `lockedSlots`, which only one door writes. `onRelease` lets the clients go on whose commands waited. */
+  /**
+   * Shards read `lockedSlots`, which only one door writes. `onRelease` lets the clients go on whose commands waited.
+   */
   constructor(lockedSlots: Uint8Array | undefined, onRelease: () => void, onLock: () => void = () => {}) {
     this.#onLock = onLock;
     this.#lockedSlots = lockedSlots;

@@ -44,7 +44,8 @@ function ofDirectory(info: Fields): Finding[] {
 function ofSetAsideFiles(info: Fields): Finding[] {
   const [bytes, freeBytes] = [Number(info.get('set_aside_bytes')), Number(info.get('set_aside_disk_free_bytes'))];
   if (!(bytes > 0 && bytes >= setAsideShare * freeBytes)) return [];
-  const summary = `copies that were set aside take ${bytesText(bytes)}, and ${bytesText(freeBytes)} of the disk are free`;
+  const [taken, free] = [bytesText(bytes), bytesText(freeBytes)];
+  const summary = `copies that were set aside take ${taken}, and ${free} of the disk are free`;
   const remedy = `Nothing deletes them. Move away or delete these in dir: ${info.get('set_aside_files')}`;
   return [problem('files-set-aside', bytes >= freeBytes ? 'warning' : 'advice', summary, remedy)];
 }
@@ -123,7 +124,10 @@ function ofMemory(info: Fields, rejections: readonly string[]): Finding[] {
   if (rejections.includes('OOM')) return [problem('out-of-memory', 'error', 'memory is full', `Writes that need more get OOM. ${remedy}`)];
   // A cache is meant to be full.
   const isNearlyFull = fullnessOf(info) >= nearlyFullShare && info.get('maxmemory_policy') === 'noeviction';
-  return [isNearlyFull && problem('memory-nearly-full', 'advice', 'memory is nearly full', `Writes fail once it is. ${remedy}`)];
+  return [
+    isNearlyFull &&
+      problem('memory-nearly-full', 'advice', 'memory is nearly full', `Writes fail once it is. ${remedy}`),
+  ];
 }
 
 function ofClients(info: Fields, rejections: readonly string[]): Finding[] {

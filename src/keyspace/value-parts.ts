@@ -27,7 +27,13 @@ export interface PartSink {
 const value = new ListpackValue();
 const records = new AddressList();
 
-const typesWithParts: readonly number[] = [ValueType.list, ValueType.set, ValueType.hash, ValueType.zset, ValueType.stream];
+const typesWithParts: readonly number[] = [
+  ValueType.list,
+  ValueType.set,
+  ValueType.hash,
+  ValueType.zset,
+  ValueType.stream,
+];
 
 /** Whether a value is of a type that has parts, and is neither on disk nor compressed as a whole. */
 export function isMadeOfElements({ arena }: Keyspace, entry: number): boolean {

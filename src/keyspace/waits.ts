@@ -4,8 +4,9 @@
  * and so do lines that are empty: whoever serves takes them from there (shard/waiters.ts). A wait keeps the command as it is to
  * be executed then, about that one key. While nobody waits there is no table, and a writer asks for nothing.
  *
- * Waits of one kind, such as those of a stream's group, stand together in their line. If the key has nothing for one, the
- * rest of its kind is skipped. A kind's record is a line in the table, with the complement of its real line as database.
+ * Waits of one kind, such as those of a stream's group, stand together in their line. If the key has nothing for one,
+ * the rest of its kind is skipped. A kind's record is a line in the table, with the complement of its real line as
+ * database.
  *
  *   root word 8   the table: as many chains of lines by key, then as many of waits by client     9   how many waits
  *             10  chains of a kind     11  first and 12  last line of the queue     13  lines, and 14  those with `anyChange`
@@ -70,7 +71,12 @@ export class Waits {
     const line = this.find(db, hash, from.bytes, from.offset(key), from.length(key)) || this.#openLine(db, hash, from, key);
     const newest = this.#arena.i32[line * 2 + LineWord.newest]!;
     // A command may name a key twice.
-    if (newest !== 0 && this.word(newest, WaitWord.client) === wait.client && this.word(newest, WaitWord.claim) === wait.claim) return;
+    if (
+      newest !== 0 &&
+      this.word(newest, WaitWord.client) === wait.client &&
+      this.word(newest, WaitWord.claim) === wait.claim
+    )
+      return;
     let bytes = 0;
     for (const word of words) bytes += typeof word === 'number' ? from.length(word) : word.length;
     const added = this.#arena.tryAlloc((WaitWord.args + words.length * 2) * 4 + bytes, Purpose.index);
@@ -263,7 +269,8 @@ export class Waits {
     const { i32 } = this.#arena;
     const hash = kind.hash ^ i32[line * 2 + LineWord.hash]!;
     const known = this.find(~line, hash, kind.bytes, kind.offset, kind.length);
-    if (known !== 0) return kind.keepsOrder && i32[known * 2 + LineWord.last] !== i32[line * 2 + LineWord.last] ? 0 : known;
+    if (known !== 0)
+      return kind.keepsOrder && i32[known * 2 + LineWord.last] !== i32[line * 2 + LineWord.last] ? 0 : known;
     const record = this.#arena.tryAlloc(LineWord.key * 4 + kind.length, Purpose.index);
     return record === 0 ? 0 : this.#addRecord(record, ~line, hash, kind);
   }

@@ -14,8 +14,8 @@ export function memoryReport(figures: MemoryFigures, fullness?: Fullness): strin
   if (usedBytes - startupBytes < littleBytes) return 'There is too little data for findings: less than 5 MB.\n';
   const findings = [
     fullness !== undefined && fullness.share >= nearlyFull &&
-      `The data takes ${formatBytesHuman(usedBytes)} of ${formatBytesHuman(fullness.limitBytes)} that maxmemory and the limit ` +
-      'of the process allow: writes will be refused soon.',
+      `The data takes ${formatBytesHuman(usedBytes)} of ${formatBytesHuman(fullness.limitBytes)} that ` +
+      'maxmemory and the limit of the process allow: writes will be refused soon.',
     fragmentationRatio < 1 &&
       'The process holds less memory than its data takes: a part was swapped out, and commands that need it are slow.',
     isMuch(heldBytes, reservedBytes) &&

@@ -8,7 +8,8 @@ export const unreadableFiles = (reason: string): string => `ERR The files cannot
 /** This begins the reason against a restart, which GROUP DIFF gives as the error of a member's files. */
 export const olderVersionInstalled = 'the installed version is';
 export const rollbackTooSmall = (version: string, excess: string): string =>
-  `${olderVersionInstalled} ${version}, which needs the memory for the plain data: ${excess}. Raise the limit, or delete keys`;
+  `${olderVersionInstalled} ${version}, which needs the memory for the plain data: ${excess}. ` +
+  'Raise the limit, or delete keys';
 export const malformedStatus = 'ERR Malformed status of a group member';
 export const primaryChanged = 'ERR This member has stopped being the primary. GROUP STATUS tells whether the change was made';
 export const notLeading = 'ERR This member is not the primary';

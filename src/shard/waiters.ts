@@ -5,9 +5,9 @@
  * its answer is kept until the part in hand has been answered.
  *
  * A client is served once, though it may wait for keys of several shards: whoever serves it has to claim it first, and
- * wait-order.ts lets the earliest write do so. A client that waits to move an element also needs its target's shard, which
- * doors add to the write (door/judge/write-order.ts). If it began to wait while the write was already on its way, it is
- * left to its door, which sends for both shards. Until then nobody behind it is served.
+ * wait-order.ts lets the earliest write do so. A client that waits to move an element also needs its target's shard,
+ * which doors add to the write (door/judge/write-order.ts). If it began to wait while the write was already on its way,
+ * it is left to its door, which sends for both shards. Until then nobody behind it is served.
  */
 import { waiterKeptBytes } from '../base/capacities.ts';
 import type { Clock } from '../base/clock.ts';

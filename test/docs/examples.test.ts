@@ -113,9 +113,15 @@ describe.runIf(isLong)('in the long run', { timeout: 600_000 }, () => {
     reader.write('/etc/tessera/tls.conf', blocksOf('docs/tls.md')[1]!.text);
     reader.write('/etc/tessera/cluster.conf', blocksOf('docs/forming.md')[0]!.text);
     for (const host of ['10.0.0.3', '10.0.0.1', '10.0.0.2']) {
-      await reader.run(`for port in 6379 6380; do mkdir -p /var/${host}/$port; tessera /etc/tessera/cluster.conf --tls-port $port --dir /var/${host}/$port; done`, host);
+      await reader.run(
+        `for port in 6379 6380; do mkdir -p /var/${host}/$port; tessera /etc/tessera/cluster.conf --tls-port $port --dir /var/${host}/$port; done`,
+        host,
+      );
     }
-    await reader.waitFor('tessera cluster status db-0.db:6379 $TLS', 'Cluster ok · all 16384 slots · 3 primaries, 3 replicas');
+    await reader.waitFor(
+      'tessera cluster status db-0.db:6379 $TLS',
+      'Cluster ok · all 16384 slots · 3 primaries, 3 replicas',
+    );
     expect(await reader.run('tessera cluster rebalance db-0.db:6379 --dry-run $TLS')).not.toContain('a replica of');
   });
 

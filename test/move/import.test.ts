@@ -172,7 +172,9 @@ describe.each(hasRedis() ? ['redis', ...longOnly('tessera')] : ['tessera'])('fro
     await run(to, ['SET order new']);
     const count = await to.call('DBSIZE');
     await run(from, ['FLUSHDB', 'SET order old']);
-    await following.says(options.length === 0 ? /a client has written/ : /FLUSHDB. Clients may have switched, so the target is left/);
+    await following.says(
+      options.length === 0 ? /a client has written/ : /FLUSHDB. Clients may have switched, so the target is left/,
+    );
     expect((await following.interrupt()).code).toBe(1);
     expect([await to.call('GET', 'order'), await to.call('DBSIZE')]).toEqual(['new', count]);
   });

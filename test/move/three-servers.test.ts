@@ -69,7 +69,11 @@ describe.runIf(isLong && hasRedis())('from redis-server', () => {
     await Promise.all([run(flood, ['SELECT 1']), run(visitor, ['SELECT 3'])]);
     [queue, worker] = [new Queue('mail', connectionTo(group, 2)), new Worker('mail', work, connectionTo(group, 2))];
     const users = [keepOn((i) => queue.add(`new:${i}`, {})), keepOn((i) => run(visitor, [`HSET later:${i} visits 1`]))];
-    for (let i = 0; i < 10 * cacheLimitBytes / page.length; i += 200) await run(flood, times(200, (j) => ['SET', `flood:${i + j}`, noise(page.length, j)]));
+    for (let i = 0; i < (10 * cacheLimitBytes) / page.length; i += 200)
+      await run(
+        flood,
+        times(200, (j) => ['SET', `flood:${i + j}`, noise(page.length, j)]),
+      );
     const [newJobCount, newSessionCount] = await Promise.all(users.map((stop) => stop()));
     await until('all jobs are done', () => done.size === jobCount! + newJobCount!);
     await Promise.all([worker.close(), queue.close()]);

@@ -119,8 +119,25 @@ describe('imports', () => {
 
   it('use every file but the entries', () => {
     const used = new Set(sources.flatMap(({ imports }) => imports.map(({ target }) => target)));
-    const unused = sources.map(({ path }) => path)
-      .filter((path) => !used.has(path) && !['src/main.ts', 'src/boot/archived-main.ts', 'src/node-check.ts', 'src/boot/quick-main.ts', 'src/boot/quick-shard.ts', 'src/boot/quick-start.ts', 'src/testing/library.ts', 'src/testing/vitest.ts', 'src/testing/jest.ts', 'src/testing/started-ioredis-setup.ts'].includes(path) && !path.startsWith('workers/'))
+    const unused = sources
+      .map(({ path }) => path)
+      .filter(
+        (path) =>
+          !used.has(path) &&
+          ![
+            'src/main.ts',
+            'src/boot/archived-main.ts',
+            'src/node-check.ts',
+            'src/boot/quick-main.ts',
+            'src/boot/quick-shard.ts',
+            'src/boot/quick-start.ts',
+            'src/testing/library.ts',
+            'src/testing/vitest.ts',
+            'src/testing/jest.ts',
+            'src/testing/started-ioredis-setup.ts',
+          ].includes(path) &&
+          !path.startsWith('workers/'),
+      )
       .filter((path) => !/^src\/families\/([\w-]+\/code|family-code)\.ts$/.test(path));
     // Only build.ts imports this one.
     expect(unused).toEqual(['src/boot/plain-fields.ts']);

@@ -94,7 +94,8 @@ async function apply(
 async function askReport(member: string, client: Client | string): Promise<MemberReport> {
   const report = typeof client === 'string' ? client : await client.text('GROUP', 'DIFF').then((text) => JSON.parse(text) as FilesReport, reasonOf);
   // An older version that is installed holds up only a restart.
-  if (typeof report !== 'string') return { member, ...report, ...(report.error.startsWith(olderVersionInstalled) && { error: '' }) };
+  if (typeof report !== 'string')
+    return { member, ...report, ...(report.error.startsWith(olderVersionInstalled) && { error: '' }) };
   return { member, error: report, differences: [] };
 }
 

@@ -19,7 +19,15 @@ import { WrongNode } from '../link-errors.ts';
 import { type LocalNode, readLocalNodes } from '../local/local-nodes.ts';
 import { reasonOf } from '../reason.ts';
 import { CommandError } from '../usage.ts';
-import { collectGroup, contact, type GroupStatus, isCopyingData, type MemberStatus, seedsOf, wayTo } from './collect-group.ts';
+import {
+  collectGroup,
+  contact,
+  type GroupStatus,
+  isCopyingData,
+  type MemberStatus,
+  seedsOf,
+  wayTo,
+} from './collect-group.ts';
 import type { OperateRequest } from './requests.ts';
 
 interface Restart extends OperateRequest {
@@ -63,7 +71,9 @@ export async function planRestart(restart: Restart): Promise<Plan> {
     async run() {
       let now = status;
       for (const [index, member] of due.entries()) {
-        const restarted = now.members.filter(({ address }) => !due.slice(index).some((other) => other.address === address));
+        const restarted = now.members.filter(
+          ({ address }) => !due.slice(index).some((other) => other.address === address),
+        );
         await checkRollback(restarted, member.address, seeds.get(member.address)!);
         const local = localNodes.find(({ host, port }) => addressText(host, port) === member.address);
         now = await restartMember(restart, member.address, seeds, local, kept);
@@ -125,14 +135,22 @@ async function checkFiles(report: Report, name: string, { address, access }: See
 }
 
 /** A member in a container cannot see which image comes next. The members that have restarted show it. */
-export async function checkRollback(restarted: readonly MemberStatus[], name: string, { address, access }: Seed): Promise<void> {
+export async function checkRollback(
+  restarted: readonly MemberStatus[],
+  name: string,
+  { address, access }: Seed,
+): Promise<void> {
   const older = restarted.find(({ figures }) => needsPlainMemory(figures?.server.replace(/^Tessera /, '') ?? ''));
   if (older === undefined) return;
-  const info = fieldsOf(await withClient(address, access, (client) => client.text('INFO', 'server', 'memory')).catch(failingAt(name)));
+  const info = fieldsOf(
+    await withClient(address, access, (client) => client.text('INFO', 'server', 'memory')).catch(failingAt(name)),
+  );
   const excess = plainExcessText(info);
   if (excess === undefined || needsPlainMemory(info.get('tessera_version') ?? '')) return;
-  throw new CommandError(`${older.address} has come back as ${older.figures!.server}, which needs the memory for the plain ` +
-    `data, so ${name} is not restarted: ${excess}. Raise the limit, or delete keys`);
+  throw new CommandError(
+    `${older.address} has come back as ${older.figures!.server}, which needs the memory for the plain ` +
+      `data, so ${name} is not restarted: ${excess}. Raise the limit, or delete keys`,
+  );
 }
 
 /** Returns a handler that names the member whose connection has failed. */

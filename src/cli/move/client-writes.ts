@@ -41,8 +41,8 @@ export class ClientWrites {
         const count = Number(pairsOf(info.get(`database_${db}`) ?? '').get('writes') ?? 0);
         if (count > (this.#counts.get(name) ?? count)) {
           throw new CommandError(
-            `a client has written to database ${db} of ${target.name}, so the import has stopped and leaves it as it is. ` +
-              'Later changes of the source are not copied',
+            `a client has written to database ${db} of ${target.name}, so the import has stopped ` +
+              'and leaves it as it is. Later changes of the source are not copied',
           );
         }
         this.#counts.set(name, count);

@@ -34,7 +34,9 @@ export interface KeyWait {
   readonly kind?: WaitKind | undefined;
 }
 
-/** Says on what it depends whether a key can serve a command. If it cannot serve one, no others of its kind are tried. */
+/**
+ * Says on what it depends whether a key can serve a command. If it cannot serve one, no others of its kind are tried.
+ */
 export interface WaitKind {
   /** An argument by its place, or bytes. */
   readonly name: number | Uint8Array;

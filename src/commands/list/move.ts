@@ -182,7 +182,9 @@ function moveSeveral(call: Call, move: Move, { count, isExact, isOneByOne }: Amo
 function mayWaitForSource(call: Call, { timeoutAt }: Move, kind?: WaitKind): boolean {
   if (timeoutAt === 0) return false;
   const words = Array.from({ length: call.argc }, (_, i) => i);
-  return call.host.waits.begin(readTimeout(call, timeoutAt)!, [{ key: 1, type: ValueType.list, words, target: 2, kind }]);
+  return call.host.waits.begin(readTimeout(call, timeoutAt)!, [
+    { key: 1, type: ValueType.list, words, target: 2, kind },
+  ]);
 }
 
 /** Whether there still is somebody for whom elements are moved. */

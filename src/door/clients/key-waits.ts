@@ -80,7 +80,16 @@ export class KeyWaits {
     const copy = wait.lastBlocking?.equals(request) === true ? wait.lastBlocking : request.copy();
     if (copy.next <= waitKeptBytes) wait.lastBlocking = copy;
     const own = waitsToMove[copy.id] === 1 ? this.#noteMove(session, copy) : shards.slice();
-    wait.keys = { run, request: copy, shards: own, isSilent, untilMs: 0, decision: undefined, isLeft: false, isOver: false };
+    wait.keys = {
+      run,
+      request: copy,
+      shards: own,
+      isSilent,
+      untilMs: 0,
+      decision: undefined,
+      isLeft: false,
+      isOver: false,
+    };
   }
 
   /** Tells all doors of a move. Returns the shards of its two keys, without those that it has had for other clients. */
@@ -246,7 +255,9 @@ export class KeyWaits {
     if (!isLeft) this.#addErrand({ session, shards, isCall: true });
   }
 
-  /** Has those served whose keys a transaction has made ready while it had the node to itself, before any other command. */
+  /**
+   * Has those served whose keys a transaction has made ready while it had the node to itself, before any other command.
+   */
   serveAfterTransaction(session: Session): void {
     const { control, router } = this.#parts;
     if (control.settings[Setting.hasUnservedWaiters] === 1) router.settleWaits(session, this.#allShards(), true);

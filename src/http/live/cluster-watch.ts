@@ -156,8 +156,12 @@ export function loadOf(info: Fields): NodeLoad {
   const listener = rowsNamed(info, /^listener\d+$/).find((row) => /^https?$/.test(row.get('name') ?? ''));
   return {
     server: `${kind} ${info.get(`${kind.toLowerCase()}_version`)}`,
-    commandsPerSecond: number('instantaneous_ops_per_sec'), usedBytes: number('used_memory'), fullness: fullnessOf(info),
-    keys: sumOfDatabases(info, 'keys'), clients: number('connected_clients'), busyPercent: busy.length === 0 ? null : Math.max(...busy),
+    commandsPerSecond: number('instantaneous_ops_per_sec'),
+    usedBytes: number('used_memory'),
+    fullness: fullnessOf(info),
+    keys: sumOfDatabases(info, 'keys'),
+    clients: number('connected_clients'),
+    busyPercent: busy.length === 0 ? null : Math.max(...busy),
     page: listener === undefined ? null : { scheme: listener.get('name')!, port: Number(listener.get('port')) },
   };
 }

@@ -32,7 +32,8 @@ export interface Snapshot {
   readonly databaseUse: readonly DatabaseFigures[];
   /** `maxBytes` is the nearer limit, and `fullness` the share of it that cannot be freed. */
   readonly memory: {
-    readonly maxBytes: number; readonly fullness: number; readonly processBytes: number; readonly evictedPerSecond: number;
+    readonly maxBytes: number; readonly fullness: number; readonly processBytes: number;
+    readonly evictedPerSecond: number;
     readonly savedBytes: number;
   };
   readonly clients: { readonly blocked: number; readonly subscribed: number };

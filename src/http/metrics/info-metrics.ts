@@ -97,8 +97,10 @@ const rows: readonly (readonly [RegExp, (metrics: Exposition, name: string, valu
     /^lock_wait_usec()$/,
     (metrics, _, value) => metrics.add('counter', 'tessera_lock_wait_seconds_total', Number(value) / 1e6),
   ],
-  [/^maxmemory_fullness()$/, (metrics, _, value) => metrics.add('gauge', 'tessera_memory_fullness_ratio', numberOf(value))],
-  [/^maxmemory_(process|effective)$/, (metrics, name, value) => metrics.add('gauge', `tessera_maxmemory_${name}_bytes`, numberOf(value))],
+  [/^maxmemory_fullness()$/, (metrics, _, value) =>
+    metrics.add('gauge', 'tessera_memory_fullness_ratio', numberOf(value))],
+  [/^maxmemory_(process|effective)$/, (metrics, name, value) =>
+    metrics.add('gauge', `tessera_maxmemory_${name}_bytes`, numberOf(value))],
   [/^mem_process_(.+)/, (metrics, part, value) => metrics.add('gauge', 'tessera_process_memory_bytes', numberOf(value), { part })],
   [/^(cold_keys|disk_stalled|stuck_shards)$/, (metrics, name, value) => metrics.add('gauge', `tessera_${name}`, numberOf(value))],
   [/^(compressed_keys|compressed_bytes|compression_saved_bytes)$/, (metrics, name, value) => metrics.add('gauge', `tessera_${name}`, numberOf(value))],

@@ -57,7 +57,8 @@ const tiles = [
     format: count,
     axis: brief,
     remark: ({ figures: { expiring, memory } }) =>
-      `${count(expiring)} with a TTL${memory.evictedPerSecond > 0 ? `, ${rate(memory.evictedPerSecond)} evicted a second` : ''}`,
+      `${count(expiring)} with a TTL` +
+        (memory.evictedPerSecond > 0 ? `, ${rate(memory.evictedPerSecond)} evicted a second` : ''),
   },
   {
     title: 'Hit rate',

@@ -9,7 +9,9 @@ export function compressionFields({ source, replication }: InfoContext): readonl
   if (keyCount === 0 && !source.config.values['value-compression']) return [];
   const sum = (name: CompressionFigure): number => shards.reduce((total, shard) => total + shard.figure(name), 0);
   const savedBytes = Math.max(0, sum('savedBytes'));
-  const plainReplicas = replication.replicas.filter(({ needsPlainMemory }) => needsPlainMemory === true && savedBytes > 0);
+  const plainReplicas = replication.replicas.filter(
+    ({ needsPlainMemory }) => needsPlainMemory === true && savedBytes > 0,
+  );
   const addresses = plainReplicas.map(({ ip, port }) => `${ip}:${port}`).join(',');
   return [
     ['compressed_keys', keyCount],

@@ -1,4 +1,7 @@
-/** Writes the section `databases` of INFO, which only this server has: a line for each database that has a limit, holds data, or has been used. */
+/**
+ * Writes the section `databases` of INFO, which only this server has: a line for each database that has a limit, holds
+ * data, or has been used.
+ */
 import { allStats } from './info-source.ts';
 import type { Field, InfoContext } from './section.ts';
 
@@ -20,7 +23,8 @@ export function databaseFields(context: InfoContext): readonly Field[] {
     if (limit === undefined && usedBytes + evictions + hits + misses + writes === 0) continue;
     fields.push([
       `database_${db}`,
-      `used_bytes=${usedBytes},max_bytes=${limit?.limitBytes ?? 0},policy=${policyOf(context, db)},evictions=${evictions},hits=${hits},misses=${misses}` +
+      `used_bytes=${usedBytes},max_bytes=${limit?.limitBytes ?? 0},policy=${policyOf(context, db)},` +
+      `evictions=${evictions},hits=${hits},misses=${misses}` +
         `,writes=${writes}`,
     ]);
   }

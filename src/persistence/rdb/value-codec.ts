@@ -57,7 +57,12 @@ const payloadReader = new RdbReader(nothing, 0, 0);
 const checksum = new Crc64();
 
 /** Returns the value of an entry as DUMP sends it. It is valid until the next value is dumped. */
-export function dumpValue(keyspace: Keyspace, entry: number, dialect: RdbDialect = 'redis', write = writeValue): Buffer {
+export function dumpValue(
+  keyspace: Keyspace,
+  entry: number,
+  dialect: RdbDialect = 'redis',
+  write = writeValue,
+): Buffer {
   return writePayload(keyspace, entry, dialect, write).view();
 }
 

@@ -28,7 +28,8 @@ export class Spool {
 
   put(chunk: Buffer): Spooled {
     const { length } = chunk;
-    if (this.#memoryBytes + length > this.#memoryBytesMax && this.#write(chunk)) return { offset: this.#fileBytes - length, length };
+    if (this.#memoryBytes + length > this.#memoryBytesMax && this.#write(chunk))
+      return { offset: this.#fileBytes - length, length };
     this.#memoryBytes += length;
     return Buffer.from(chunk);
   }

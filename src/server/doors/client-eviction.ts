@@ -48,7 +48,8 @@ export class ClientEviction {
       freedBytes += bytes;
       ids.push(id);
       stats.add(Counter.evictedClients, 1);
-      if (ids.length <= loggedMax) logger.warning('Evicting client, which takes too much memory', { client: id, bytes });
+      if (ids.length <= loggedMax)
+        logger.warning('Evicting client, which takes too much memory', { client: id, bytes });
     }
     if (ids.length > loggedMax) logger.warning('Evicting further clients', { count: ids.length - loggedMax });
     if (ids.length > 0) tellDoors(this.#host, 'evictClients', ids, forProcess !== undefined);

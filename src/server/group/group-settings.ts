@@ -229,7 +229,11 @@ function withPasswordOf(own: Settings, settings: Settings): Settings {
   const passwords = directivesOf(own);
   return {
     ...settings,
-    directives: { ...settings.directives, requirepass: passwords['requirepass']!, 'requirepass-second': passwords['requirepass-second']! },
+    directives: {
+      ...settings.directives,
+      requirepass: passwords['requirepass']!,
+      'requirepass-second': passwords['requirepass-second']!,
+    },
     users: settings.users.map((line) => (isDefault(line) ? line.replace(' nopass', ['', ...hashes].join(' ')) : line)),
   };
 }

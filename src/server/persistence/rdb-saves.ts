@@ -261,7 +261,10 @@ export class RdbSaves implements Saves {
     let snapshot: RunningSnapshot | undefined;
     try {
       await replication.beginSnapshot((facts) => {
-        snapshot = this.#snapshots.write(place, { ...facts, aux: { ...facts.aux, ...this.#others.fields(), ...lastFacts } });
+        snapshot = this.#snapshots.write(place, {
+          ...facts,
+          aux: { ...facts.aux, ...this.#others.fields(), ...lastFacts },
+        });
       });
     } catch (error) {
       // The next save uses the same temporary file.

@@ -147,7 +147,10 @@ export class Snapshots {
       if (isLeftOut) endWalk(log);
       return log;
     });
-    const overflowBytes = overflowLogBytesWithin(processLimitBytes(config.values['maxmemory-process']), pool.links.length);
+    const overflowBytes = overflowLogBytesWithin(
+      processLimitBytes(config.values['maxmemory-process']),
+      pool.links.length,
+    );
     const [logs, overflows] = [createLogs(snapshotLogBytes), createLogs(overflowBytes)];
     overflows.forEach(endWalk);
     const overflowLogs = overflows.map((log) => log.handle);

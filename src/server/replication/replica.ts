@@ -102,6 +102,16 @@ export class Replica {
     const owedBytes = this.session.connection.output.pendingBytes;
     // Members of a group or a synchronous cluster are Tesseras, also if they are too old to tell of compression.
     const needsPlainMemory = !this.compressesValues && this.usesPsync && !this.wantsDataOnly && this.syncName === '';
-    return { ip, port, owedBytes, state, offset, acknowledgedMs, isBackup: this.wantsDataOnly, needsPlainMemory, slowness };
+    return {
+      ip,
+      port,
+      owedBytes,
+      state,
+      offset,
+      acknowledgedMs,
+      isBackup: this.wantsDataOnly,
+      needsPlainMemory,
+      slowness,
+    };
   }
 }

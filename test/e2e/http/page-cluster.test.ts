@@ -26,7 +26,11 @@ test('every node is shown with its load, its page, its problems, and the slots t
   await third!.command('CLUSTER', 'SETSLOT', '6000', 'IMPORTING', otherId);
   await other!.command('CONFIG', 'SET', 'maxmemory', '1');
   const frame = await firstFrame(here!.httpPort, hasAnswers);
-  expect(memberOf(frame).load).toMatchObject({ keys: 1, fullness: expect.toSatisfy((share) => share > 1), page: { scheme: 'http', port: other!.httpPort } });
+  expect(memberOf(frame).load).toMatchObject({
+    keys: 1,
+    fullness: expect.toSatisfy((share) => share > 1),
+    page: { scheme: 'http', port: other!.httpPort },
+  });
   expect(frame.cluster.moves).toEqual([{ slots: '6000', sourceId: otherId, targetId: thirdId, stage: 'key by key' }]);
   expect(frame.problems).toContainEqual(expect.objectContaining({ code: 'out-of-memory', nodeId: otherId }));
   await other!.command('CONFIG', 'SET', 'maxmemory', '0');

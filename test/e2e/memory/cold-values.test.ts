@@ -24,7 +24,11 @@ function making(i: number): Word[] {
   const parts = Array.from({ length: partCount }, (_, part) => noise(partBytes, `${i}:${part}`));
   const key = `key:${i}`;
   return [
-    ['SET', key, Buffer.concat(parts)], ['RPUSH', key, ...parts], ['SADD', key, ...parts], ['HSET', key, ...parts], ['ZADD', key, ...parts.flatMap((part, at) => [String(at), part])],
+    ['SET', key, Buffer.concat(parts)],
+    ['RPUSH', key, ...parts],
+    ['SADD', key, ...parts],
+    ['HSET', key, ...parts],
+    ['ZADD', key, ...parts.flatMap((part, at) => [String(at), part])],
   ][i % 5]!;
 }
 
@@ -152,7 +156,11 @@ test.runIf(isLong)('consumers of a stream keep the times at which they were acti
   const server = await startTessera({ shards: 2, config });
   const client = await connect(server);
   const described = async (key: string): Promise<unknown> => await client.call('XINFO', 'STREAM', key, 'FULL');
-  await client.pipeline([['XADD', 'a', '1-1', 'field', noise(20_000)], ['XGROUP', 'CREATE', 'a', 'g', 0], read('once')]);
+  await client.pipeline([
+    ['XADD', 'a', '1-1', 'field', noise(20_000)],
+    ['XGROUP', 'CREATE', 'a', 'g', 0],
+    read('once'),
+  ]);
   await pass(client, 1000);
   await client.pipeline([read('once'), read('never')]);
   const [original, payload] = [await described('a'), await client.callRaw('DUMP', 'a')];

@@ -136,7 +136,8 @@ test.each<Limit>([
   // Access clocks count seconds.
   await sleep(1100);
   await client.pipeline([['RPUSH', 'queue', 'job'], ['EXPIRE', 'queue', '1000']]);
-  for (let i = 0; i < 12; i++) await client.call('RPUSH', 'queue', ...Array.from({ length: 100 }, (__, j) => noise(1000, j)));
+  for (let i = 0; i < 12; i++)
+    await client.call('RPUSH', 'queue', ...Array.from({ length: 100 }, (__, j) => noise(1000, j)));
   const hot = sets('{hot}', 200);
   for (const command of hot) await client.call(...command);
   await until('memory is near its limit', async () => await infoNumber(client, 'used_memory') <= 9 * mib);

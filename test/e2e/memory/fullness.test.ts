@@ -1,4 +1,7 @@
-/** A server whose data fits only compressed: how full it calls itself, and who is told that the plain data would not fit. */
+/**
+ * A server whose data fits only compressed: how full it calls itself, and who is told that the plain data would not
+ * fit.
+ */
 import { randomBytes } from 'node:crypto';
 import { beforeAll, expect, test } from 'vitest';
 import { Random } from '../../../src/base/random.ts';

@@ -1,4 +1,6 @@
-/** The commands of one client on its values that shrink. Its keys are `NAME:KIND:NUMBER`, and no other client has them. */
+/**
+ * The commands of one client on its values that shrink. Its keys are `NAME:KIND:NUMBER`, and no other client has them.
+ */
 import type { Command } from '../grammar.ts';
 import type { Pick } from '../pick.ts';
 import type { Kind, Plan } from './plan.ts';

@@ -22,7 +22,9 @@ export interface Plan {
   readonly longKeyCount: number;
 }
 
-/** Most seeds have few kinds of data, since a server that can compress one kind hides that it cannot compress another. */
+/**
+ * Most seeds have few kinds of data, since a server that can compress one kind hides that it cannot compress another.
+ */
 export function drawPlan(pick: Pick, limit?: Plan['limit']): Plan {
   const drawn = pick.chance(0.3) ? 'maxmemory-process' : 'maxmemory';
   const isProcess = (limit ?? drawn) === 'maxmemory-process';

@@ -55,25 +55,43 @@ describe('the limits of a process', () => {
     expect(availableMemoryBytes(reading(files))).toBe(9 * gib);
   });
 
-  it.each([['max', 7], ['0', 3], [`${2 * gib}`, 4]])('leave what is below memory.high, with a memory.swap.max of %s', (swap, availableGib) => {
+  it.each([
+    ['max', 7],
+    ['0', 3],
+    [`${2 * gib}`, 4],
+  ])('leave what is below memory.high, with a memory.swap.max of %s', (swap, availableGib) => {
     const read = reading({
-      '/sys/fs/cgroup/memory.max': `${16 * gib}`, '/sys/fs/cgroup/memory.high': `${4 * gib}`,
-      '/sys/fs/cgroup/memory.swap.max': swap, '/sys/fs/cgroup/memory.swap.current': `${gib}`,
-      '/proc/self/status': 'VmRSS: 1048576 kB', '/proc/meminfo': 'MemAvailable: 20971520 kB\nSwapFree: 4194304 kB',
+      '/sys/fs/cgroup/memory.max': `${16 * gib}`,
+      '/sys/fs/cgroup/memory.high': `${4 * gib}`,
+      '/sys/fs/cgroup/memory.swap.max': swap,
+      '/sys/fs/cgroup/memory.swap.current': `${gib}`,
+      '/proc/self/status': 'VmRSS: 1048576 kB',
+      '/proc/meminfo': 'MemAvailable: 20971520 kB\nSwapFree: 4194304 kB',
     });
-    expect([limitsWithin(machine, read).memoryBytes, availableMemoryBytes(read, true)]).toEqual([16 * gib, availableGib * gib]);
+    expect([limitsWithin(machine, read).memoryBytes, availableMemoryBytes(read, true)]).toEqual([
+      16 * gib,
+      availableGib * gib,
+    ]);
   });
 
   it('include that of a group above the container in version 1', () => {
-    const files = { 'memory/memory.limit_in_bytes': noLimit, 'memory/memory.stat': `rss 0\nhierarchical_memory_limit ${gib}` };
+    const files = {
+      'memory/memory.limit_in_bytes': noLimit,
+      'memory/memory.stat': `rss 0\nhierarchical_memory_limit ${gib}`,
+    };
     expect(limits('4:memory:/task/container', files)[1]).toBe(gib);
   });
 
   it('are the lowest of its group and those above it', () => {
-    expect(limits('0::/db.slice/tessera.service', {
-      'db.slice/cpu.max': '200000 100000', 'db.slice/memory.max': 8 * gib,
-      'db.slice/tessera.service/cpu.max': '800000 100000', 'db.slice/tessera.service/memory.max': gib, 'other.slice/memory.max': 1000,
-    })).toEqual([2, gib]);
+    expect(
+      limits('0::/db.slice/tessera.service', {
+        'db.slice/cpu.max': '200000 100000',
+        'db.slice/memory.max': 8 * gib,
+        'db.slice/tessera.service/cpu.max': '800000 100000',
+        'db.slice/tessera.service/memory.max': gib,
+        'other.slice/memory.max': 1000,
+      }),
+    ).toEqual([2, gib]);
   });
 
   it.each([['a container', ''], ['the host', '/docker/abc']])('are found in version 1 as %s shows it', (_, group) => {

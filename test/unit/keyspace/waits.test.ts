@@ -17,11 +17,26 @@ class Bench {
     this.waits = new Waits(this.arena);
   }
 
-  add(client: number, key: string, { db = 0, words = ['blpop', key, '0'], anyChange = false, claim = 1, kind = '', keepsOrder = false } = {}): void {
+  add(
+    client: number,
+    key: string,
+    { db = 0, words = ['blpop', key, '0'], anyChange = false, claim = 1, kind = '', keepsOrder = false } = {},
+  ): void {
     // The key is the only argument that is taken from where it lies.
     const from = { bytes: Buffer.from(`>${key}`), offset: () => 1, length: () => key.length };
     this.waits.add(db, hashOf(key), 7, {
-      client, claim, run: client * 10, context: 5, type: 1, target: -1, anyChange, rank: 0, spans: false, id: 3, words: words.map((word) => (word === key ? 7 : Buffer.from(word))), from,
+      client,
+      claim,
+      run: client * 10,
+      context: 5,
+      type: 1,
+      target: -1,
+      anyChange,
+      rank: 0,
+      spans: false,
+      id: 3,
+      words: words.map((word) => (word === key ? 7 : Buffer.from(word))),
+      from,
       kind: kind === '' ? undefined : { bytes: Buffer.from(kind), offset: 0, length: kind.length, hash: 7, keepsOrder },
     });
   }
@@ -172,7 +187,8 @@ test('when memory runs out, those who stand in line stay', () => {
 /** Returns the first client of each stretch that is skipped as one. */
 function firstsOf({ waits }: Bench, line: number): number[] {
   const firsts: number[] = [];
-  for (let wait = waits.first(line); wait !== 0; wait = waits.nextOfOtherKind(wait)) firsts.push(waits.word(wait, WaitWord.client));
+  for (let wait = waits.first(line); wait !== 0; wait = waits.nextOfOtherKind(wait))
+    firsts.push(waits.word(wait, WaitWord.client));
   return firsts;
 }
 
@@ -193,7 +209,9 @@ describe('kinds of waits', () => {
       bench.waits.markAllReady();
       expect(bench.takeReady()).toEqual(['k']);
       expect(bench.clients('k')).toEqual([...model.values()].flat());
-      expect(model.size === 0 ? [] : firstsOf(bench, bench.line('k'))).toEqual([...model.values()].map(([first]) => first));
+      expect(model.size === 0 ? [] : firstsOf(bench, bench.line('k'))).toEqual(
+        [...model.values()].map(([first]) => first),
+      );
     }
     for (const client of [...model.values()].flat()) bench.waits.release(client);
     bench.takeReady();

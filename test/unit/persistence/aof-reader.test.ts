@@ -104,7 +104,10 @@ describe('an AOF reader', () => {
 
   test('reads a value much larger than its chunk and shrinks again', () => {
     const value = Buffer.alloc(3_000_000, 'v');
-    const reader = reading(Buffer.concat([respCommand('APPEND', 'a', value), ...Array.from({ length: 100 }, () => aof('SET b 1'))]), 1024);
+    const reader = reading(
+      Buffer.concat([respCommand('APPEND', 'a', value), ...Array.from({ length: 100 }, () => aof('SET b 1'))]),
+      1024,
+    );
     expect(reader.next()).toBe('command');
     expect(reader.index[5]).toBe(value.length);
     expect(Buffer.from(reader.bytes.subarray(reader.index[4], reader.index[4]! + value.length)).equals(value)).toBe(true);

@@ -222,7 +222,11 @@ function addLargeValues(rig: ShardRig): string[] {
   }
   execute(rig, ['PEXPIREAT string 4102444800000', 'XGROUP CREATE stream g 0']);
   return [
-    'LPOP {large}list 500', 'SPOP {large}set 500', 'HSET hash f1 new more 1', 'ZPOPMAX zset 500', 'SETRANGE string 600000 new',
+    'LPOP {large}list 500',
+    'SPOP {large}set 500',
+    'HSET hash f1 new more 1',
+    'ZPOPMAX zset 500',
+    'SETRANGE string 600000 new',
     'XDEL stream 1-5 3-99',
   ];
 }

@@ -108,7 +108,8 @@ export class Draft extends TextBuffer {
     this.#pass();
     const isNode = this.nodeCount > nodesBefore || this.length - start > textBytesMax;
     // Numbers before an element of another type were parsed for slots.
-    if (form !== 0 || isNode || (floatForm !== 0 && isNumberAt(this.bytes, start + 1))) this.#makeNode(start, form || Form.array, count);
+    if (form !== 0 || isNode || (floatForm !== 0 && isNumberAt(this.bytes, start + 1)))
+      this.#makeNode(start, form || Form.array, count);
   }
 
   #object(depth: number): void {
@@ -130,7 +131,8 @@ export class Draft extends TextBuffer {
     this.#pass();
     this.#nameCount = firstName;
     // A node keeps the first place and the last value of a repeated name.
-    if (mayRepeat || this.nodeCount > nodesBefore || this.length - start > textBytesMax) this.#makeNode(start, Form.object, count);
+    if (mayRepeat || this.nodeCount > nodesBefore || this.length - start > textBytesMax)
+      this.#makeNode(start, Form.object, count);
   }
 
   /** Records the name that was parsed last. Returns false if the object may have it already. */

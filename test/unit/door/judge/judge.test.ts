@@ -18,8 +18,18 @@ beforeEach(() => {
   client = rig.connect();
   const { shardCount, locks, pause, scripts, refusals, services, alone } = rig.door;
   const { settings } = rig.control;
-  judge = new Judge({ rollCall: { holds: () => false, letsPass: () => true }, shardCount, locks, pause, scripts, settings, refusals, services, alone,
-    control: rig.control });
+  judge = new Judge({
+    rollCall: { holds: () => false, letsPass: () => true },
+    shardCount,
+    locks,
+    pause,
+    scripts,
+    settings,
+    refusals,
+    services,
+    alone,
+    control: rig.control,
+  });
 });
 
 /** Returns the outcome's name, with the error or the reason to wait. */

@@ -1,4 +1,6 @@
-/** Waiting moves and the writes of disconnected clients, with two doors whose shards work only when they are told to. */
+/**
+ * Waiting moves and the writes of disconnected clients, with two doors whose shards work only when they are told to.
+ */
 import { beforeEach, expect, test } from 'vitest';
 import { DoorRig } from '../door-rig.ts';
 
