@@ -65,8 +65,10 @@ test('viewers are sent what their users may see', async () => {
     figures: { point: { keys: 2 }, node: { role: 'master' } }, history: expect.any(Array), slow: expect.any(Array),
   });
   await server.command('ACL', 'SETUSER', 'viewer', 'on', '>pass', '+slowlog|get');
-  expect(await firstFrame(server.httpPort, undefined, 'viewer:pass'))
-    .toEqual({ slow: expect.any(Array), isMember: false, databaseCount: 16, process: all.process, isServing: true });
+  expect(await firstFrame(server.httpPort, undefined, 'viewer:pass')).toEqual({
+    slow: expect.any(Array), isMember: false, isWitness: false, databaseCount: 16, process: all.process,
+    isServing: true, user: 'viewer', isRestricted: true,
+  });
   await until('no viewer is left', async () => !/cmd=NULL/.test(String(await server.command('CLIENT', 'LIST'))));
 });
 
