@@ -7,6 +7,8 @@ import { sized } from '../../support/long-run.ts';
 import { seed } from '../base/seed.ts';
 import { CommandBench } from './command-bench.ts';
 
+const changesGroup = /^xgroup (create|createconsumer|delconsumer|destroy|setid) /i;
+
 test.each([undefined, 'stream'])('random commands, mostly of %s', (family) => {
   const bench = new CommandBench({ shards: 2 });
   const wrong = new Map<string, string>();
@@ -14,7 +16,7 @@ test.each([undefined, 'stream'])('random commands, mostly of %s', (family) => {
   for (const command of makeEpisode(seed, sized(3000, 30_000), family)) {
     const words = command.map((word) => Buffer.from(word, 'latin1'));
     const id = lookup(words[0]!, 0, words[0]!.length);
-    const isForShards = placeOf[id] === Place.shard || /^xgroup (?!help)/i.test(command.join(' '));
+    const isForShards = placeOf[id] === Place.shard || changesGroup.test(command.join(' '));
     if (!isForShards) continue;
     bench.run(words);
     const effects = bench.effects();
