@@ -2,19 +2,18 @@
  * Compresses the keys of a shard that have been idle for value-compression-idle, or for a multiple of that while many
  * values come back. A worker takes a turn of the sweep (key-sweep.ts) a few times within the idle time. It looks at
  * some keys, and goes on for as long as it finds work.
- *
- *   root words 198 to 211, as float64    State
  */
 import type { Step } from '../base/step.ts';
 import { type Control, Setting } from '../channel/control.ts';
 import { clocksReads, secondsIdle } from '../commands/call/clock-after-use.ts';
 import { accessClock, isCompressed, wasReadFlag } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
+import { rootWord } from '../memory/root-words.ts';
 import { type CompressionMode, mayShrink, worthyPrefix } from '../persistence/compress-value.ts';
 import { compressionModeOf } from './compression-mode.ts';
 import { type SweepGoal, sweepKeys, sweptKeyCount } from './key-sweep.ts';
 
-const stateWord = 198;
+/** Float64 values in the arena's root words. */
 const State = {
   /** The keys that the running turn may still look at, and when the last one ended. */
   turnKeys: 0,
@@ -28,6 +27,7 @@ const State = {
   decompressions: 6,
   end: 7,
 } as const;
+const stateWord = rootWord('idleCompressionState', 2 * State.end);
 
 /** Turns come four times in the idle time. Those of all shards look at so many keys a millisecond, in 0.1% of it. */
 const [pauseShare, pauseMsMin, keysPerMs] = [1 / 4, 1000, 10];

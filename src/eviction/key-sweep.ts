@@ -2,20 +2,20 @@
  * Goes round the keys of a shard, and compresses them (docs/internals/compression.md). Its position is in the arena, so
  * any holder of the lock can go on. The keys at that position have had the longest time to pile up. They come in the
  * order of their hashes, so what a few hundred gain tells what the next would.
- *
- *   root words 192 to 197, as float64    Position
  */
 import type { Step } from '../base/step.ts';
 import { List } from '../keyspace/candidates.ts';
 import { listedShift } from '../keyspace/entry.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
+import { rootWord } from '../memory/root-words.ts';
 import { type CompressionMode, mayShrink, shrinkKey } from '../persistence/compress-value.ts';
 import { AddressList } from '../structures/address-list.ts';
 import { scanEnd } from '../structures/scan-end.ts';
 import { touchRecords } from '../structures/touch-records.ts';
 
-const positionWord = 192;
+/** Float64 values in the arena's root words. */
 const Position = { db: 0, slot: 1, hash: 2, end: 3 } as const;
+const positionWord = rootWord('sweepPosition', 2 * Position.end);
 
 /** A step for a memory limit looks at so many keys. */
 const sampledKeys = 256;

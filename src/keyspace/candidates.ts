@@ -18,6 +18,7 @@ import type { Random } from '../base/random.ts';
 import { type Arena, ArenaFullError } from '../memory/arena.ts';
 import type { BlockMover } from '../memory/block-mover.ts';
 import { chargeTo, nobody } from '../memory/payer.ts';
+import { rootWord } from '../memory/root-words.ts';
 import { AddressList } from '../structures/address-list.ts';
 import { drawRecords } from '../structures/draw-records.ts';
 import { scanEnd } from '../structures/scan-end.ts';
@@ -72,17 +73,17 @@ export const candidateRowWords = 18;
 
 /** The arena's root words. `databaseEnd` lies above all databases that have had candidates. */
 const Word = {
-  hasRules: 128,
-  generation: 129,
-  databaseEnd: 130,
-  walkDb: 131,
-  walkSlot: 132,
-  walkPosition: 133,
-  asideSlot: 134,
-  hasFound: 135,
-  changesUntilSweep: 136,
+  hasRules: rootWord('candidatesHasRules'),
+  generation: rootWord('candidatesGeneration'),
+  databaseEnd: rootWord('candidatesDatabaseEnd'),
+  walkDb: rootWord('candidatesWalkDb'),
+  walkSlot: rootWord('candidatesWalkSlot'),
+  walkPosition: rootWord('candidatesWalkPosition'),
+  asideSlot: rootWord('candidatesAsideSlot'),
+  hasFound: rootWord('candidatesHasFound'),
+  changesUntilSweep: rootWord('candidatesChangesUntilSweep'),
 } as const;
-const sumsRow = 144;
+const sumsRow = rootWord('candidatesSums', candidateRowWords);
 const keysPerStep = 512;
 /** A sample of marked keys has at least so many runs of neighbouring keys, unless it has fewer keys. */
 const runsMin = 4;

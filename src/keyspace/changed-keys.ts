@@ -2,16 +2,24 @@
  * The keys of database 0 that have changed since indexes last looked at them, each once and the oldest first. A write only adds its
  * key here, so it cannot fail because of an index. The shard's worker takes the keys out.
  *
- *   root words 20 to 23  a table of the records    24 the first record    25 the last    26 whether any key may have changed    27 the last ticket
+ *   root words           the records' table, the first, the last, whether any key may have changed, the last ticket
  *   record               a keyed record: word 1 the next record, word 2 the slot, word 3 its ticket, words 4 and 5 the order of the last write, word 6 the length of the key
  */
 import { type Arena, ArenaFullError, Purpose } from '../memory/arena.ts';
 import { chargeTo, nobody } from '../memory/payer.ts';
+import { rootWord } from '../memory/root-words.ts';
 import { keyLengthOf, keyOffsetOf, writeKeyedHead } from '../structures/keyed-record.ts';
 import type { KeyHash } from '../structures/key-hash.ts';
+import { SEGMENT_WORDS } from '../structures/segments.ts';
 import type { Table } from '../structures/table.ts';
 
-const RootWord = { table: 20, first: 24, last: 25, all: 26, ticket: 27 } as const;
+const RootWord = {
+  table: rootWord('changedKeysTable', SEGMENT_WORDS),
+  first: rootWord('changedKeysFirst'),
+  last: rootWord('changedKeysLast'),
+  all: rootWord('changedKeysAll'),
+  ticket: rootWord('changedKeysTicket'),
+} as const;
 const Word = { next: 1, slot: 2, ticket: 3 } as const;
 const orderGranule = 2;
 const headerWords = 7;

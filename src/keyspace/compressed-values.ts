@@ -10,14 +10,21 @@ import { ScratchBuffer } from '../base/scratch-buffer.ts';
 import { type Dictionary, pack, unpack } from '../base/zstd.ts';
 import type { DictionaryTrainer, Shown } from '../cold/dictionary-trainer.ts';
 import type { Arena } from '../memory/arena.ts';
+import { rootWord } from '../memory/root-words.ts';
 import { packedNodeFigure } from '../structures/packed-node.ts';
 import { inlineOffset, newColdEntry, outsideFlag, recordBytesMask, typeOfKey, typeShift, ValueType } from './entry.ts';
 
 const [readsShift, readsMask, dictionaryShift] = [23, 3, 25];
 
-/** Root words, and between them float64 figures. Those of packed-node.ts follow. */
-const Word = { count: 64, largeCount: 65, hugeCount: 76 } as const;
-const Figure = { bytes: 33, savedBytes: 34, compressions: 35, failures: 36, decompressions: 37 } as const;
+const Word = {
+  count: rootWord('compressedCount'),
+  largeCount: rootWord('compressedLargeCount'),
+  hugeCount: rootWord('compressedHugeCount'),
+} as const;
+/** Float64 values in the arena's root words. */
+const Figure = { bytes: 0, savedBytes: 1, compressions: 2, failures: 3, decompressions: 4 } as const;
+const figureCount = Object.keys(Figure).length;
+const figuresWord = rootWord('compressedFigures', 2 * figureCount);
 
 /** So many reads, each soon after the one before (commands/call/clock-after-use.ts), make a value plain. */
 export const readsOfUse = 3;
@@ -90,7 +97,7 @@ export class CompressedValues {
   constructor(arena: Arena) {
     this.#arena = arena;
     this.#words = arena.i32.subarray(arena.rootIndex);
-    this.#figures = new Float64Array(arena.i32.buffer, arena.rootIndex * 4, Figure.decompressions + 1);
+    this.#figures = new Float64Array(arena.i32.buffer, (arena.rootIndex + figuresWord) * 4, figureCount);
   }
 
   // Figures, which may be read at any time.

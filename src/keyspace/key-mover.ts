@@ -5,9 +5,10 @@
  * key reaches is offered, so waits, watches, indexes and what is being freed stay where they are. The walk's own place is in the arena, so
  * any thread can go on with it:
  *
- *   root words 96 to 103, as float64    database, slot, the hash from which on keys are left, and the position in the value of that hash
+ *   root words, as float64    database, slot, the hash from which on keys are left, and the position in the value of that hash
  */
 import { type BlockMover, EagerMover, moveEnd } from '../memory/block-mover.ts';
+import { rootWord } from '../memory/root-words.ts';
 import { AddressList } from '../structures/address-list.ts';
 import { scanEnd } from '../structures/scan-end.ts';
 import { moveSegment } from '../structures/table-moving.ts';
@@ -17,8 +18,8 @@ import { isOutside, typeOf, valueAddress, ValueType } from './entry.ts';
 import type { Keyspace } from './keyspace.ts';
 import type { ValueKind } from './value-kind.ts';
 
-const placeWord = 96;
-const Place = { db: 0, slot: 1, hash: 2, inValue: 3 } as const;
+const Place = { db: 0, slot: 1, hash: 2, inValue: 3, end: 4 } as const;
+const placeWord = rootWord('keyMoverPlace', 2 * Place.end);
 /** The work of one step, which takes some tens of microseconds. It is less than the work of `hasCopiedMuch`. */
 const stepWork = 128;
 /** The search for a database's next slot with keys counts as this much if it finds none. */
@@ -49,7 +50,7 @@ export class KeyMover {
     const first = (rootIndex + placeWord) / 2;
     this.#keyspace = keyspace;
     this.#mover = mover;
-    this.#place = f64.subarray(first, first + Place.inValue + 1);
+    this.#place = f64.subarray(first, first + Place.end);
   }
 
   startOver(): void {

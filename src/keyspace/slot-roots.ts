@@ -1,25 +1,26 @@
 /**
  * The places of all slots' tables, and what databases and slots count. Layout from the arena's root area:
  *
- *   root word 0        address of the database array; per database 9 words:
+ *   a root word        address of the database array; per database 9 words:
  *                        slot directory address (0 until the first key), keys, keys with expiry,
  *                        hashes with fields that expire, keys whose expiry is a replica's own affair,
  *                        blessed keys, granules in use (accounts.ts), its first value that waits to be freed,
  *                        the address of its roots if the directory is dense
  *                      behind the array stand the databases' rows of candidates.ts
- *        words 1 to 4  what waits to be freed (unlinked.ts)
  *                      behind those that clients see come as many hidden ones, for data that is to take their place
  *   a slot's root      4 words in the directory (slot-directories.ts); word 3 counts what active expiry has to visit:
  *                      keys with expiry and hashes with fields that expire
  */
 import { assert } from '../base/assert.ts';
 import { Purpose, type Arena } from '../memory/arena.ts';
+import { rootWord } from '../memory/root-words.ts';
 import { COUNT } from '../structures/segments.ts';
 import { candidateRowWords } from './candidates.ts';
 import { blessedFlag, expiryFlag, fieldExpiryFlag, isBlessed, ownExpiryFlag } from './entry.ts';
 import { rootWords, SlotDirectories } from './slot-directories.ts';
 
 export const slotCount = 16384;
+const databasesWord = rootWord('databases');
 const volatileWord = 3;
 const databaseWords = 9;
 const keysWord = 1;
@@ -54,16 +55,16 @@ export class SlotRoots {
 
   /** Lays out a fresh arena. Threads that attach to it later must not. */
   format(): void {
-    assert(this.#arena.i32[this.#arena.rootIndex] === 0, 'a keyspace is laid out once');
+    assert(this.#arena.i32[this.#arena.rootIndex + databasesWord] === 0, 'a keyspace is laid out once');
     const databases = this.#allocateZeroed(this.databaseCount * (databaseWords + candidateRowWords) * 4);
-    this.#arena.i32[this.#arena.rootIndex] = databases;
+    this.#arena.i32[this.#arena.rootIndex + databasesWord] = databases;
     this.#arena.openAccounts(this.#database(0) + granulesWord, databaseWords);
   }
 
   /** Returns the Int32 index of a slot's table root, which is valid until a key is added. An empty slot may have 0. */
   of(db: number, slot: number): number {
     const { i32, rootIndex } = this.#arena;
-    const database = i32[rootIndex]! * 2 + db * databaseWords;
+    const database = i32[rootIndex + databasesWord]! * 2 + db * databaseWords;
     const dense = i32[database + denseWord]!;
     if (dense === 0) return i32[database] === 0 ? 0 : this.directories.rootOf(i32[database]!, slot);
     return dense * 2 + (this.#shardCount === 1 ? slot : (slot / this.#shardCount) | 0) * rootWords;
@@ -218,7 +219,7 @@ export class SlotRoots {
 
   #database(db: number): number {
     assert(db >= 0 && db < this.databaseCount, 'a database index is in range');
-    return this.#arena.i32[this.#arena.rootIndex]! * 2 + db * databaseWords;
+    return this.#arena.i32[this.#arena.rootIndex + databasesWord]! * 2 + db * databaseWords;
   }
 
   #allocateZeroed(bytes: number): number {

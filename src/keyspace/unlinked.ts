@@ -7,20 +7,13 @@
  *
  * A flushed database that snapshots have pinned (database-view.ts) is retained: it is freed only after its last pin is
  * gone. Like the pages of a forked Redis it does not count towards maxmemory, so no key is evicted because of it.
- *
- *   root word 1   the first entry of that list; its word 2, the access clock before, is the next one
- *        word 2   the slot directory of the first database to free; its head has the next one
- *        word 3   objects that wait: values, and keys of databases
- *        word 4   objects that were freed so since the start
- *        word 18  the slot directory of the first retained database
- *        word 19  the granules of databases that are or were retained, and are not freed yet
- *        word 31  the number of values in the lists of all databases
  */
 import { freedBlocksPerStep } from '../base/capacities.ts';
 import type { ColdFiles } from '../cold/cold-files.ts';
 import type { ColdPlace } from '../cold/cold-record.ts';
 import { Purpose, type Arena } from '../memory/arena.ts';
 import { chargeTo, nobody, payer } from '../memory/payer.ts';
+import { rootWord } from '../memory/root-words.ts';
 import { AddressList } from '../structures/address-list.ts';
 import type { Table } from '../structures/table.ts';
 import { scanEnd } from '../structures/scan-end.ts';
@@ -32,13 +25,19 @@ import type { Kinds } from './kinds.ts';
 import { DirectoryWord } from './slot-directories.ts';
 import type { SlotRoots } from './slot-roots.ts';
 
-const entriesWord = 1;
-const databasesWord = 2;
-const pendingWord = 3;
-const freedWord = 4;
-const retainedWord = 18;
-const uncountedWord = 19;
-const paidWord = 31;
+/** The first entry of the list that nobody pays for. Word 2 of an entry, its access clock before, is the next one. */
+const entriesWord = rootWord('unlinkedEntries');
+/** The slot directory of the first database to free. Its head has the next one. */
+const databasesWord = rootWord('unlinkedDatabases');
+/** The objects that wait, which are values and the keys of databases, and those that were freed since the start. */
+const pendingWord = rootWord('unlinkedPending');
+const freedWord = rootWord('unlinkedFreed');
+/** The slot directory of the first retained database. */
+const retainedWord = rootWord('unlinkedRetained');
+/** The granules of databases that are or were retained, and are not freed yet. */
+const uncountedWord = rootWord('unlinkedUncounted');
+/** The number of values in the lists of all databases. */
+const paidWord = rootWord('unlinkedPaid');
 /** The most blocks of a value that is freed at once, as in Redis. */
 const blocksAtOnce = 64;
 /** Up to so much data in all shards, FLUSHALL and FLUSHDB free it at once, which takes some milliseconds. */

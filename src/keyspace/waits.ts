@@ -8,25 +8,26 @@
  * the rest of its kind is skipped. A kind's record is a line in the table, with the complement of its real line as
  * database.
  *
- *   root word 8   the table: as many chains of lines by key, then as many of waits by client     9   how many waits
- *             10  chains of a kind     11  first and 12  last line of the queue     13  lines, and 14  those with `anyChange`
- *             17  waits of clients that also wait in other shards
+ *   root words    the table (as many chains of lines by key, then as many of waits by client); the first and last line
+ *                 of the queue; the numbers of waits, of chains of a kind, of lines, of those with `anyChange`, and of
+ *                 waits whose clients also wait in other shards
  *   line          LineWord, then the key
  *   wait          WaitWord, then a pair of offset in the wait and length for each argument, then their bytes
  */
 import { copyBytes } from '../base/copy-bytes.ts';
 import { compareBytes } from '../base/compare-bytes.ts';
 import { Purpose, type Arena } from '../memory/arena.ts';
+import { rootWord } from '../memory/root-words.ts';
 import { LineWord, type Name, type NewKind, type NewWait, WaitWord, type WordSource } from './wait-records.ts';
 
-const tableWord = 8;
-const countWord = 9;
-const chainsWord = 10;
-const firstReadyWord = 11;
-const lastReadyWord = 12;
-const linesWord = 13;
-const anyChangeLinesWord = 14;
-const spanningWord = 17;
+const tableWord = rootWord('waitTable');
+const countWord = rootWord('waitCount');
+const chainsWord = rootWord('waitChains');
+const firstReadyWord = rootWord('waitFirstReady');
+const lastReadyWord = rootWord('waitLastReady');
+const linesWord = rootWord('waitLines');
+const anyChangeLinesWord = rootWord('waitAnyChangeLines');
+const spanningWord = rootWord('waitSpanning');
 const leastChains = 16;
 const queueEnd = -1;
 

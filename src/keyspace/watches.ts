@@ -3,16 +3,17 @@
  * A watch is one client's for one key and lies in two chains, by its key's hash and by its client. While nobody
  * watches there is no table, and a writer asks for nothing (shard/key-readers.ts).
  *
- *   root word 5  the table: as many chains by key, then as many by client     6  how many watches     7  chains of a kind
+ *   root words   the table (as many chains by key, then as many by client), the numbers of watches and of such chains
  *   watch        next by key, next by client, hash, client, database and mark, key length, then the key
  */
 import { Purpose, type Arena } from '../memory/arena.ts';
+import { rootWord } from '../memory/root-words.ts';
 import { storeArgument } from '../base/store-bytes.ts';
 import { compareBytes } from '../base/compare-bytes.ts';
 
-const tableWord = 5;
-const countWord = 6;
-const chainsWord = 7;
+const tableWord = rootWord('watchTable');
+const countWord = rootWord('watchCount');
+const chainsWord = rootWord('watchChains');
 const leastChains = 4;
 
 const nextByKey = 0;

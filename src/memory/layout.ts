@@ -57,7 +57,7 @@ export const MAGIC_VALUE = 0x54657373;
 
 /** The first root words share a page of the system with the header, since each command reads both. */
 export const ROOT_INDEX = 512;
-/** The number of Int32 words in the area that belongs to the keyspace. */
+/** The number of Int32 words in the area that belongs to the keyspace. root-words.ts assigns them. */
 export const ROOT_WORDS = 4096;
 
 export const DESCRIPTORS = ROOT_INDEX + ROOT_WORDS;

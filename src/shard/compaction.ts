@@ -6,8 +6,6 @@
  *
  * Near the limit of the process (server/process-limit.ts) a pass begins sooner, also with `activedefrag no`, and once
  * memory is short it does not rest.
- *
- *   root words 104 to 113, as float64    State
  */
 import type { Clock } from '../base/clock.ts';
 import type { Step } from '../base/step.ts';
@@ -18,8 +16,9 @@ import { KeyMover } from '../keyspace/key-mover.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import type { Arena } from '../memory/arena.ts';
 import { BlockMover } from '../memory/block-mover.ts';
+import { rootWord } from '../memory/root-words.ts';
 
-const stateWord = 104;
+/** Float64 values in the arena's root words. */
 const State = {
   /** What was fragmented when the pass began, the bytes of the slabs that it has freed, and the time of its steps. */
   foundBytes: 0,
@@ -28,7 +27,9 @@ const State = {
   /** What the last pass has failed to gain, and the uptime until which that does not count. */
   stuckBytes: 3,
   stuckUntilMs: 4,
+  end: 5,
 } as const;
+const stateWord = rootWord('compactionState', 2 * State.end);
 
 /** A pass has failed if it gains less than this share of what it has found. */
 const gainedShareMin = 0.25;
@@ -74,7 +75,7 @@ export class Compaction {
     this.#parts = parts;
     this.#arena = arena;
     this.#settings = parts.control.settings;
-    this.#state = arena.f64.subarray(first, first + State.stuckUntilMs + 1);
+    this.#state = arena.f64.subarray(first, first + State.end);
     this.#blocks = new BlockMover(arena);
     this.#keys = new KeyMover(keyspace, this.#blocks);
   }

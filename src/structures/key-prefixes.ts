@@ -9,18 +9,23 @@
  */
 import type { Arena } from '../memory/arena.ts';
 import { ROOT_INDEX } from '../memory/layout.ts';
+import { rootWord } from '../memory/root-words.ts';
 
 export const prefixCount = 128;
 /** A prefix has so many bytes, and a key with one at most so many. */
 export const [prefixBytesMin, prefixBytesMax, prefixedKeyBytesMax] = [4, 88, 255];
 
 /** Above all prefixes that were ever used; the record that was spelled last, and its place. */
-const Word = { end: ROOT_INDEX + 256, spelled: ROOT_INDEX + 257, place: ROOT_INDEX + 258 } as const;
+const Word = {
+  end: ROOT_INDEX + rootWord('prefixEnd'),
+  spelled: ROOT_INDEX + rootWord('prefixSpelled'),
+  place: ROOT_INDEX + rootWord('prefixPlace'),
+} as const;
 const RowWord = { keys: 0, length: 1, bytes: 2 } as const;
 const rowWords = RowWord.bytes + prefixBytesMax / 4;
-const firstRow = ROOT_INDEX + 272;
+const firstRow = ROOT_INDEX + rootWord('prefixRows', prefixCount * rowWords);
 const [placeCount, placeBytes] = [8, 256];
-const placesAt = (firstRow + prefixCount * rowWords) * 4;
+const placesAt = (ROOT_INDEX + rootWord('prefixPlaces', (placeCount * placeBytes) / 4)) * 4;
 
 export function isPrefixed(head: number): boolean {
   return (head & 0x70000) === 0;

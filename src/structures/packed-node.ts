@@ -12,11 +12,16 @@
 import { copyBytes } from '../base/copy-bytes.ts';
 import { pack, unpack } from '../base/zstd.ts';
 import { type Arena, Purpose } from '../memory/arena.ts';
+import { rootWord } from '../memory/root-words.ts';
 
 const Word = { packedBytes: 4, plainBytes: 5, serial: 6 } as const;
 const headerBytes = 28;
 /** The arena's root words with the last serial, and with what all packed nodes take and save, in granules. */
-const RootWord = { serial: 88, granules: 89, savedGranules: 90 } as const;
+const RootWord = {
+  serial: rootWord('packedSerial'),
+  granules: rootWord('packedGranules'),
+  savedGranules: rootWord('packedSavedGranules'),
+} as const;
 /** A smaller node cannot shrink, and a larger one would make a push or a pop a slow command. */
 const nodeBytesMin = 64;
 export const nodeBytesMax: number = 128 * 1024;

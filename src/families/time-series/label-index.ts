@@ -8,13 +8,13 @@ import { chargeTo, nobody } from '../../keyspace/accounts.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { ArenaFullError } from '../../memory/arena.ts';
 import type { BlockMover } from '../../memory/block-mover.ts';
+import { rootWord } from '../../memory/root-words.ts';
 import { OrderedTree } from '../../structures/ordered-tree.ts';
 import { TreeCursor } from '../../structures/tree-cursor.ts';
 import type { Series } from './series.ts';
 import { bytesOf } from './texts.ts';
 
-/** The tree's root among the arena's root words. Those below 32 are the keyspace's and the vector sets'. */
-const rootWord = 32;
+const treeWord = rootWord('labelTree', 2);
 
 export class LabelIndex {
   readonly #keyspace: Keyspace;
@@ -27,7 +27,7 @@ export class LabelIndex {
     this.#keyspace = keyspace;
     this.#tree = new OrderedTree(arena, { compare: (a, b) => a - b, compareProbe: () => 0 });
     this.#cursor = new TreeCursor(arena);
-    this.#root = arena.rootIndex + rootWord;
+    this.#root = arena.rootIndex + treeWord;
   }
 
   /** Gives a series these labels in place of its own. If it throws ArenaFullError, the series has to be freed. */

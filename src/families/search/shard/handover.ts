@@ -2,13 +2,18 @@
  * What a worker leaves in a shard's arena so that another can go on with the indexes: their addresses and counts, and the definitions that they
  * were made for.
  *
- *   root words 28  how often a worker has taken the indexes over    29 the block with the definitions, or 0    30 that with the states
+ *   root words     how often a worker has taken the indexes over; the blocks with the definitions (or 0) and the states
  *   block          word 0 the length; from byte 8 on a JSON array with an element for each index
  */
 import { type Arena, Purpose } from '../../../memory/arena.ts';
+import { rootWord } from '../../../memory/root-words.ts';
 import type { IndexDefinition } from '../schema.ts';
 
-const RootWord = { turn: 28, definitions: 29, states: 30 } as const;
+const RootWord = {
+  turn: rootWord('indexTurn'),
+  definitions: rootWord('indexDefinitions'),
+  states: rootWord('indexStates'),
+} as const;
 const headBytes = 8;
 
 export class Handover<State> {

@@ -1,17 +1,17 @@
 /**
  * Elements that were removed from a vector set while a search goes through it in parts. Their records stay as they are until the search has
  * ended, since it may have found them, or still come to them. A shard has one such search at a time, and whoever has the shard heeds it.
- *
- *   root word 15   the head of the set that is searched; 0 for none
- *             16   the first of these elements. The next one is in the place of the length that its vector had
  */
 import { assert } from '../../../base/assert.ts';
 import type { Arena } from '../../../memory/arena.ts';
 import { chargeTo, nobody } from '../../../memory/payer.ts';
+import { rootWord } from '../../../memory/root-words.ts';
 import { NodeWord } from '../graph/vector-node.ts';
 
-const searchedWord = 15;
-const firstWord = 16;
+/** The head of the set that is searched, or 0. */
+const searchedWord = rootWord('searchedVectorSet');
+/** The first removed element. Each has the next one in place of its vector's length. */
+const firstWord = rootWord('removedVectors');
 
 export class RemovedElements {
   readonly #arena: Arena;
