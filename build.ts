@@ -24,9 +24,19 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join, relative } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import manifest from './package.json' with { type: 'json' };
+import {
+  bindAsConstants,
+  edit,
+  escapeBeyondAscii,
+  lateLibrary,
+  libraryPath,
+  requireEdits,
+  takeBuiltins,
+  takeLateLibraries,
+} from './src/boot/build-edits.ts';
 import { hotFolders, withPlainFields } from './src/boot/plain-fields.ts';
 
 const root = import.meta.dirname;
@@ -37,8 +47,6 @@ const libraryEntries = {
   cjs: ['library', 'jest', 'ioredis-setup'],
 } as const;
 const allLibraryEntries = [...new Set(Object.values(libraryEntries).flat())];
-/** A library that the sources load on first use, as the bundler leaves the call. It follows no such call by itself. */
-const lateLibrary = /(\bcreateRequire[\w$]*\([\w.]+\))\("([^."][^"]*)"\)/g;
 /** The folders of the packages of which the bundles have code. */
 const bundledPackages = new Set<string>();
 const notePackages = {
@@ -54,7 +62,7 @@ const stampCommit = {
   name: 'stamp commit',
   transform(code: string, path: string): { code: string; map: null } | undefined {
     return path === `${root}/src/config/version.ts`
-      ? { code: code.replace("'unbuilt'", JSON.stringify(commitName())), map: null }
+      ? { code: edit('commit', code, /'unbuilt'/g, () => JSON.stringify(commitName())), map: null }
       : undefined;
   },
 };
@@ -153,6 +161,7 @@ async function bundle({ rolldown }: typeof import('rolldown')): Promise<void> {
     // errors.
     minify: { compress: false, mangle: { keepNames: true }, codegen: { removeWhitespace: true, asciiOnly: true } },
   });
+  requireEdits('the bundle', ['commit', 'late libraries', 'builtins', 'imports', 'exports']);
   await bundleLibrary(rolldown);
   await bundleQuickPrograms(rolldown);
   const chunks = output.filter((part) => part.type === 'chunk');
@@ -214,18 +223,6 @@ async function bundleLateLibraries(
   );
 }
 
-/** Has the code of a file in `folder` load those libraries from their files. */
-function takeLateLibraries(code: string, folder: string): string {
-  return code.replaceAll(
-    lateLibrary,
-    (_, require: string, name: string) => `${require}("${relative(folder, libraryPath(name))}")`,
-  );
-}
-
-function libraryPath(name: string): string {
-  return `libraries/${name}.cjs`;
-}
-
 /** Writes the files at `paths` one behind the other, and the start of the program, which knows where each lies. */
 async function writeArchive(rolldown: typeof import('rolldown').rolldown, paths: readonly string[]): Promise<void> {
   const contents = paths.map((path) => readFileSync(`${next}/${path}`));
@@ -252,12 +249,12 @@ function withoutSources(map: string): string {
  * the others, since they find the threads' files from there.
  */
 async function bundleQuickPrograms(rolldown: typeof import('rolldown').rolldown): Promise<void> {
-  const main = await writeProgram(rolldown, 'src/boot/quick-main');
+  const main = await writeProgram(rolldown, 'src/boot/quick-main', ['late imports']);
   await writeStart(rolldown, 'src/boot/quick-start', { programName: main }, 'src/quick-start');
   await writeStart(
     rolldown,
     'src/boot/quick-shard',
-    { programName: await writeProgram(rolldown, 'workers/shard') },
+    { programName: await writeProgram(rolldown, 'workers/shard', []) },
     'src/quick-shard',
   );
 }
@@ -268,8 +265,12 @@ async function withoutSpaces(code: string): Promise<string> {
   return escapeBeyondAscii((await minify('program.js', code, { compress: false, mangle: false })).code);
 }
 
-/** Returns the name of the file. */
-async function writeProgram(rolldown: typeof import('rolldown').rolldown, entry: string): Promise<string> {
+/** Returns the name of the file. `ownEdits` are those that this program needs and the other does not. */
+async function writeProgram(
+  rolldown: typeof import('rolldown').rolldown,
+  entry: string,
+  ownEdits: readonly string[],
+): Promise<string> {
   const program = await rolldown({
     input: `${root}/${entry}.ts`,
     platform: 'node',
@@ -287,12 +288,13 @@ async function writeProgram(rolldown: typeof import('rolldown').rolldown, entry:
   const {
     output: [{ code }],
   } = await program.generate({ format: 'esm', codeSplitting: false, comments: false });
-  const body = takeBuiltins(takeLateLibraries(code, 'src/shared'))
-    .replaceAll('import.meta.url', 'moduleUrl')
-    .replace(
-      /^export (\{.*\});?$/m,
-      (_, names: string) => `return ${names.replaceAll(/([\w$]+) as ([\w$]+)/g, '$2: $1')};`,
-    );
+  const body = edit(
+    'exports',
+    takeBuiltins(takeLateLibraries(code, 'src/shared')).replaceAll('import.meta.url', 'moduleUrl'),
+    /^export (\{.*\});?$/gm,
+    (_, names) => `return ${names.replaceAll(/([\w$]+) as ([\w$]+)/g, '$2: $1')};`,
+  );
+  requireEdits(entry, ['commit', 'builtins', 'late libraries', 'late requires', 'exports', ...ownEdits]);
   const text = await withoutSpaces(`(function (moduleDirectory, moduleUrl) {"use strict";${body}})`);
   // What is kept of one program must never be taken for another, and V8 compares only their lengths.
   const name = `program-${shortHash(text)}.js`;
@@ -318,6 +320,7 @@ async function writeStart(
     output: [{ code }],
   } = await start.generate({ format: 'esm', comments: false });
   writeFileSync(`${next}/${target}.js`, takeBuiltins(code));
+  requireEdits(target, ['builtins']);
 }
 
 /**
@@ -333,13 +336,13 @@ function importAtOnce(code: string, path: string): string {
     return 'export const rehearse = () => { throw new Error("servers of the testing library cannot rehearse"); };';
   }
   const imports: string[] = [];
-  const changed = code.replaceAll(
-    /await import\('(\.[^']*)'\)|createRequire\(import\.meta\.url\)\(`(\.[^`$]*)\$\{.*?\}`\)/g,
-    (_, module: string | undefined, sources: string | undefined) => {
-      imports.push(`import * as late${imports.length} from '${module ?? `${sources}ts`}';\n`);
-      return `late${imports.length - 1}`;
-    },
-  );
+  const imported = (module: string): string => {
+    imports.push(`import * as late${imports.length} from '${module}';\n`);
+    return `late${imports.length - 1}`;
+  };
+  const lateRequire = /createRequire\(import\.meta\.url\)\(`(\.[^`$]*)\$\{.*?\}`\)/g;
+  const withImports = edit('late imports', code, /await import\('(\.[^']*)'\)/g, (_, name) => imported(name));
+  const changed = edit('late requires', withImports, lateRequire, (_, start) => imported(`${start}ts`));
   return imports.join('') + changed;
 }
 
@@ -411,10 +414,13 @@ function writeTypes(): void {
     const imports = /(from |import\()(['"])(\.[^'"]*)\.ts\2/g;
     for (const [, , , target] of text.matchAll(imports)) wanted.add(join(dirname(path), target!));
     mkdirSync(dirname(`${dist}/types/${path}`), { recursive: true });
-    writeIfNew(`${dist}/types/${path}.d.ts`, text.replaceAll(imports, '$1$2$3.js$2'));
-    writeIfNew(`${dist}/types/${path}.d.cts`, text.replaceAll(imports, '$1$2$3.cjs$2'));
+    const importing = (ending: string): string =>
+      edit('imports', text, imports, (_, start, quote, target) => `${start}${quote}${target}.${ending}${quote}`);
+    writeIfNew(`${dist}/types/${path}.d.ts`, importing('js'));
+    writeIfNew(`${dist}/types/${path}.d.cts`, importing('cjs'));
   }
   rmSync(made, { recursive: true });
+  requireEdits('the types', ['imports']);
 }
 
 /** Another build may be reading the file, which is as it should be then. */
@@ -437,7 +443,10 @@ function makeTestingPackage(): void {
   removeOperatorsProgram(`${target}/dist`);
   // This package lacks the other pages, so links to them become plain text.
   const page = readFileSync(`${root}/docs/testing.md`, 'utf8');
-  writeFileSync(`${target}/README.md`, page.replaceAll(/\[([^\][]+)\]\([\w./-]+(#[\w-]+)?\)/g, '$1'));
+  const links = /\[([^\][]+)\]\([\w./-]+(#[\w-]+)?\)/g;
+  const readme = edit('links', page, links, (_, text) => text);
+  requireEdits("tessera-testing's README", ['links']);
+  writeFileSync(`${target}/README.md`, readme);
   const { version, license, type, main, types, exports } = manifest;
   const own = {
     name: 'tessera-testing',
@@ -483,46 +492,4 @@ function threadEntries(): Record<string, string> {
   return Object.fromEntries(
     readdirSync(`${root}/workers`).map((name) => [`workers/${name.replace(/\.ts$/, '')}`, `${root}/workers/${name}`]),
   );
-}
-
-/**
- * An import of Node's own modules reads all that they export, which loads more modules that nobody uses: 10 ms a thread.
- */
-function takeBuiltins(code: string): string {
-  return code.replaceAll(
-    /^import (?:\* as (\w+)|(\{.*\})) from ("node:.*");$/gm,
-    (_, whole: string | undefined, names: string | undefined, module: string) =>
-      `const ${whole ?? names!.replaceAll(' as ', ': ')} = process.getBuiltinModule(${module});`,
-  );
-}
-
-/**
- * Gives all that a file imports or exports a constant of its own. V8 compiles the value of a constant into the code, but loads and checks
- * an imported or exported name at each use. No module may assign to what it exports. Lines stay where they are, for the source maps.
- */
-function bindAsConstants(code: string): string {
-  return code
-    .replaceAll(/^import \{ (.*) \} (from ".*";)$/gm, (_, list: string, from: string) => {
-      const pairs = pairsOf(list);
-      return `import { ${pairs.map(([outer, name]) => `${outer} as ${name}$in`)} } ${from} const ${pairs.map(([, name]) => `${name} = ${name}$in`)};`;
-    })
-    .replace(/^export \{ (\S.*) \};$/m, (_, list: string) => {
-      const pairs = pairsOf(list);
-      return `const ${pairs.map(([name, outer]) => `${outer}$out = ${name}`)}; export { ${pairs.map(([, outer]) => `${outer}$out as ${outer}`)} };`;
-    });
-}
-
-/** Returns the two names of each item in a list such as `a as b, c`. */
-function pairsOf(list: string): string[][] {
-  return list.split(', ').map((item) => (item.includes(' as ') ? item.split(' as ') : [item, item]));
-}
-
-/** A source of ASCII alone is read without decoding, and takes half the memory. What is beyond stands in strings only. */
-function escapeBeyondAscii(code: string): string {
-  return code.replaceAll(/\P{ASCII}/gu, (character) => {
-    const units = Array.from({ length: character.length }, (_, i) =>
-      character.charCodeAt(i).toString(16).padStart(4, '0'),
-    );
-    return units.map((unit) => `\\u${unit}`).join('');
-  });
 }

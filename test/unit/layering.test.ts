@@ -139,8 +139,8 @@ describe('imports', () => {
           !path.startsWith('workers/'),
       )
       .filter((path) => !/^src\/families\/([\w-]+\/code|family-code)\.ts$/.test(path));
-    // Only build.ts imports this one.
-    expect(unused).toEqual(['src/boot/plain-fields.ts']);
+    // Only build.ts imports these.
+    expect(unused.toSorted()).toEqual(['src/boot/build-edits.ts', 'src/boot/plain-fields.ts']);
   });
 });
 
