@@ -1,13 +1,13 @@
 /**
  * cluster.conf is the manual: every option that has an effect is in it once, with its default (or as an example where
- * the default is to be unset), its values and whether it can change; and it is a configuration without effect.
+ * the default is to be unset), its values and whether it can change; and it sets nothing.
  */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import type { Option } from '../../../src/config/option.ts';
-import { defaultValues, findOption, options } from '../../../src/config/options.ts';
+import { defaultValues, findOption, type OptionName, options } from '../../../src/config/options.ts';
 import { splitWords } from '../../../src/base/words.ts';
-import { load, loadText } from './support.ts';
+import { load, loadText, manualWithDefaults } from './support.ts';
 
 const lines = readFileSync(new URL('../../../cluster.conf', import.meta.url), 'utf8').split('\n');
 const effective = Object.entries<Option<unknown>>(options).filter(([, { unused }]) => unused === undefined);
@@ -32,22 +32,29 @@ function readEntries(): Entry[] {
     const stated = /^# \[(.+)\]$/.exec(line)?.[1];
     if (stated !== undefined || line === '') facts = stated;
     else if (facts !== undefined) {
-      const [name, ...words] = splitWords(line.replace(/^# /, ''))!;
-      found.push({ name: name!, words, facts, isExample: line.startsWith('# ') });
+      const [name, ...words] = splitWords(line.replace(/^# (Example: )?/, ''))!;
+      found.push({ name: name!, words, facts, isExample: line.startsWith('# Example: ') });
     }
   }
   return found;
 }
 
 describe('cluster.conf', () => {
-  it('loads without a warning and changes nothing', () => {
-    const { config, warnings } = load(['cluster.conf']);
+  it('sets nothing, so that a copy follows later defaults', () => {
+    expect(lines.filter((line) => line !== '' && !line.startsWith('#'))).toEqual([]);
+    expect(load(['cluster.conf']).config.values).toEqual(defaultValues());
+  });
+
+  it('loads without a warning and changes nothing if all its defaults are set', () => {
+    const { config, warnings } = loadText(manualWithDefaults());
     expect(warnings).toEqual([]);
     expect(config.values).toEqual(defaultValues());
+    expect(entries.filter(({ name, isExample }) => config.isGiven(name as OptionName) === isExample)).toEqual([]);
   });
 
   it('shows directives that are no options by examples that load', () => {
-    const examples = lines.filter((line) => /^# (rename-command|user|role) /.test(line)).map((line) => line.slice(2));
+    const examples = lines.filter((line) => /^# Example: (rename-command|user|role) /.test(line))
+      .map((line) => line.slice('# Example: '.length));
     expect(examples.length).toBe(6);
     const { config, warnings } = loadText(examples.join('\n'));
     expect(warnings).toEqual([]);

@@ -1,5 +1,5 @@
 /** Loads a configuration from words as they would stand on a command line, and files in a temporary directory. */
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseCommandLine } from '../../../src/config/command-line.ts';
 import { Config } from '../../../src/config/config.ts';
@@ -35,4 +35,10 @@ export function messageOf(run: () => unknown): string {
     return (error as Error).message;
   }
   throw new Error('nothing was thrown');
+}
+
+/** Returns cluster.conf without the comment signs before its defaults, which stand below lines in square brackets. */
+export function manualWithDefaults(): string {
+  const manual = readFileSync(new URL('../../../cluster.conf', import.meta.url), 'utf8');
+  return manual.replaceAll(/(?<=^# \[.+\]\n)(# (?!\[).*\n)+/gm, (lines) => lines.replaceAll(/^# (?!Example: )/gm, ''));
 }
