@@ -11,7 +11,6 @@ import { connect } from '../../test/support/start-server.ts';
 import { zipf } from '../../test/support/zipf.ts';
 import { type Contestant, withServer } from '../support/contestants.ts';
 import { info } from '../support/info.ts';
-import { beginStep, otherWork } from '../support/meter.ts';
 import { grouped, percent, type Report, round, times } from '../support/report.ts';
 import { quantile } from '../../src/benchmark/statistics.ts';
 
@@ -85,10 +84,7 @@ function hitRate({ hitsUs, missesUs }: Outcome): number {
 
 async function measure(subject: Contestant, config: Record<string, string>, keyCount: number, useCount: number, kinds: readonly Kind[]): Promise<Outcome> {
   return await withServer(subject, async (server, client) => {
-    const name = `${kinds.length === 1 ? 'strings' : 'all types'} ${'cold-directory' in config ? 'on disk' : 'in memory'}`;
-    beginStep(`writing ${name}`);
     await fill(client, keyCount, kinds);
-    beginStep(`reading ${name}`);
     const outcome: Outcome = { hitsUs: [], missesUs: [], processBytes: 0, dataBytes: 0, facts: new Map() };
     await using _dropping = dropPages(server.pid);
     const next = zipf(keyCount, exponent, new Random(1));
@@ -111,7 +107,6 @@ async function measure(subject: Contestant, config: Record<string, string>, keyC
       }
       each.close();
     }));
-    beginStep(otherWork);
     const facts = await info(client, 'memory');
     return { ...outcome, processBytes: server.residentBytes(), dataBytes: Number(facts.get('used_memory')), facts };
   }, config);

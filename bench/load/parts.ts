@@ -8,7 +8,6 @@ import { measureCold } from './cold.ts';
 import { measureCache } from './compression.ts';
 import { measureCores } from './cores.ts';
 import { obstacleToCounting } from './counts/tracer.ts';
-import { measureFailover } from './failover.ts';
 import { measureFleet } from './fleet/measure.ts';
 import { measureMigration } from './fleet/migration.ts';
 import { measureForwarding } from './forwarding.ts';
@@ -17,46 +16,56 @@ import { measureJson } from './json.ts';
 import { measureMemory } from './memory.ts';
 import { measureCorpus } from './search-corpus.ts';
 import { measureSetups } from './setups.ts';
-import { measureLoading, measureSmallIndex } from './shards.ts';
-import { measureEachCommand } from './shards-commands.ts';
-import { measureJobs } from './shards-jobs.ts';
-import { measureWrites } from './shards-writes.ts';
 import { measureSize } from './size.ts';
 import { measureSnapshots } from './snapshots.ts';
-import { measureThroughput } from './throughput.ts';
 import { measureVectors } from './vectors.ts';
 
-/** These look for costly commands and for costs of more shards, and run only if they are named. */
-export const surveys = ['commands', 'growth', 'shards-commands', 'shards-jobs'];
+/** These look for costly commands, and run only if they are named. */
+export const surveys = ['commands', 'growth'];
 
 const [flag, text] = [{ type: 'boolean' }, { type: 'string' }] as const;
 export const optionTable = {
-  parts: text, cores: text, 'queues-from': text, 'no-save': flag, out: text, quick: flag, smoke: flag,
-  only: text, rounds: text, warm: text, shards: text, keys: text, requests: text, vectors: text,
-  nodes: text, kills: text, 'quiet-minutes': text, 'node-timeout': text, 'by-cores': flag, 'on-cores': text,
-  recordings: text, checkout: text, 'give-up-us': text, rate: text, gb: text, turns: text,
+  parts: text,
+  cores: text,
+  'queues-from': text,
+  'no-save': flag,
+  out: text,
+  quick: flag,
+  smoke: flag,
+  only: text,
+  rounds: text,
+  warm: text,
+  shards: text,
+  keys: text,
+  requests: text,
+  vectors: text,
+  nodes: text,
+  'node-timeout': text,
+  checkout: text,
+  rate: text,
+  gb: text,
+  turns: text,
 };
 
 type Values = ReturnType<typeof parseArgs<{ options: typeof optionTable }>>['values'];
 
 export function partsOf(values: Values): Readonly<Record<string, (report: Report) => Promise<void>>> {
-  /** Whether this is one of the runs of by-cores.ts. */
-  const isAlone = values['on-cores'] !== undefined;
   /** Sizes and times are divided by this. */
-  const hurry = values.smoke ? 100 : isAlone ? 10 : values.quick ? 5 : 1;
-  const size = (usual: number, given?: string): number => Math.ceil(Number(given ?? usual) / hurry / (isAlone ? 3 : 1));
-  const rounds = (usual: number): number => Number(values.rounds ?? (values.smoke || isAlone ? 1 : usual));
-  const withPeers = (...ours: Contestant[]): Contestant[] => (isAlone ? ours.slice(0, 1) : [...ours, ...peers()]);
-  const withRedis = (...ours: Contestant[]): Contestant[] => withPeers(...ours).filter(({ kind }) => kind !== 'valkey');
+  const hurry = values.smoke ? 100 : values.quick ? 5 : 1;
+  const size = (usual: number, given?: string): number => Math.ceil(Number(given ?? usual) / hurry);
+  const rounds = (usual: number): number => Number(values.rounds ?? (values.smoke ? 1 : usual));
   const effort = (usualRounds: number): Effort => ({ rounds: rounds(usualRounds), hurry, only: values.only ?? '' });
-  const subject = (usualShards?: number): Contestant => tessera(values.shards === undefined ? usualShards : Number(values.shards));
+  const subject = (usualShards?: number): Contestant =>
+    tessera(values.shards === undefined ? usualShards : Number(values.shards));
   const turns = (usual: number): number => Number(values.turns ?? Math.ceil(usual / hurry));
-  const mix = (isProduction: boolean, usualWarmUpSeconds: number) => async (report: Report): Promise<void> => {
-    const { measureMix } = await import('./mix/measure.ts');
-    const contestants = (isProduction ? withRedis : withPeers)(tessera(Number(values.shards ?? 16), 1));
-    const warmUpSeconds = Number(values.warm ?? usualWarmUpSeconds / hurry);
-    await measureMix(contestants, { isProduction, hurry, turnCount: turns(100), warmUpSeconds }, report);
-  };
+  const mix =
+    (isProduction: boolean, usualWarmUpSeconds: number) =>
+    async (report: Report): Promise<void> => {
+      const { measureMix } = await import('./mix/measure.ts');
+      const contestants = (isProduction ? withRedis : withPeers)(tessera(Number(values.shards ?? 16), 1));
+      const warmUpSeconds = Number(values.warm ?? usualWarmUpSeconds / hurry);
+      await measureMix(contestants, { isProduction, hurry, turnCount: turns(100), warmUpSeconds }, report);
+    };
 
   return {
     applications: async (report) => {
@@ -68,89 +77,93 @@ export function partsOf(values: Values): Readonly<Record<string, (report: Report
       const queuesFrom = values['queues-from'] ?? '.';
       await measureApplications(contestants, { ...effort(3), turnCount: turns(60), warmUpSeconds, queuesFrom }, report);
     },
-    ...(!values['by-cores'] && {
-      counts: async (report: Report) => {
-        const obstacle = obstacleToCounting();
-        if (obstacle !== undefined) return console.log(`Nothing was counted: ${obstacle}.`);
-        const { measureCounts } = await import('./counts/measure.ts');
-        return await measureCounts(withPeers(tesseraFor(16)), effort(3), report);
-      },
-      commands: async (report: Report) => {
-        const { measureCommands } = await import('./commands.ts');
-        const contestants = withRedis(tessera(Number(values.shards ?? 16), 1));
-        await measureCommands(contestants, effort(24), Number(values.keys ?? 1000), report);
-      },
-      growth: async (report: Report) => {
-        const { measureGrowth } = await import('./growth.ts');
-        await measureGrowth(tessera(Number(values.shards ?? 4), 1), effort(3), size(2000, values.keys), report);
-      },
-      'first-minute': async (report: Report) => {
-        const { measureFirstMinute } = await import('./first-minute.ts');
-        await measureFirstMinute(withRedis(tesseraFor(Number(values.cores ?? 16))), {
-          rounds: rounds(3), hurry, jobsPerSecond: Number(values.rate ?? 200), queuesFrom: values['queues-from'] ?? '.',
-        }, report);
-      },
-      fleet: async (report: Report) => {
-        const ours = tesseraFor(Number(values.cores ?? 2));
-        if (values.only !== 'migration') {
-          await measureFleet([ours, ...peers(['valkey'])], {
-            nodeCount: Number(values.nodes ?? (values.smoke ? 6 : 30)), hurry,
+    counts: async (report: Report) => {
+      const obstacle = obstacleToCounting();
+      if (obstacle !== undefined) return console.log(`Nothing was counted: ${obstacle}.`);
+      const { measureCounts } = await import('./counts/measure.ts');
+      return await measureCounts(withPeers(tesseraFor(16)), effort(3), report);
+    },
+    commands: async (report: Report) => {
+      const { measureCommands } = await import('./commands.ts');
+      const contestants = withRedis(tessera(Number(values.shards ?? 16), 1));
+      await measureCommands(contestants, effort(24), Number(values.keys ?? 1000), report);
+    },
+    growth: async (report: Report) => {
+      const { measureGrowth } = await import('./growth.ts');
+      await measureGrowth(tessera(Number(values.shards ?? 4), 1), effort(3), size(2000, values.keys), report);
+    },
+    'first-minute': async (report: Report) => {
+      const { measureFirstMinute } = await import('./first-minute.ts');
+      await measureFirstMinute(
+        withRedis(tesseraFor(Number(values.cores ?? 16))),
+        {
+          rounds: rounds(3),
+          hurry,
+          jobsPerSecond: Number(values.rate ?? 200),
+          queuesFrom: values['queues-from'] ?? '.',
+        },
+        report,
+      );
+    },
+    fleet: async (report: Report) => {
+      const ours = tesseraFor(Number(values.cores ?? 2));
+      if (values.only !== 'migration') {
+        await measureFleet(
+          [ours, ...peers(['valkey'])],
+          {
+            nodeCount: Number(values.nodes ?? (values.smoke ? 6 : 30)),
+            hurry,
             nodeTimeoutMs: Number(values['node-timeout'] ?? (values.smoke ? 2000 : 15_000)),
-          }, report);
-        }
-        await measureMigration([ours, ...peers()], hurry, report);
-      },
-      listeners: async (report: Report) => {
-        const { measureListeners } = await import('./listeners.ts');
-        const shards = Number(values.shards ?? 16);
-        const others = values.checkout?.split(',').map((checkout) => tesseraIn(checkout, shards)) ?? [];
-        const own = { ...effort(1), turnCount: turns(40), warmUpSeconds: Number(values.warm ?? 6 / hurry) };
-        await measureListeners(withPeers(tessera(shards, 1), ...others), own, report);
-      },
-      mix: mix(false, 20),
-      production: mix(true, 100),
-      day: async (report: Report) => {
-        const { measureDay } = await import('./day/measure.ts');
-        const ours = (values.cores ?? '16,2').split(',').map((cores) => tesseraFor(Number(cores)));
-        await measureDay([...ours, ...peers(['redis'])], {
+          },
+          report,
+        );
+      }
+      await measureMigration([ours, ...peers()], hurry, report);
+    },
+    listeners: async (report: Report) => {
+      const { measureListeners } = await import('./listeners.ts');
+      const shards = Number(values.shards ?? 16);
+      const others = values.checkout?.split(',').map((checkout) => tesseraIn(checkout, shards)) ?? [];
+      const own = { ...effort(1), turnCount: turns(40), warmUpSeconds: Number(values.warm ?? 6 / hurry) };
+      await measureListeners(withPeers(tessera(shards, 1), ...others), own, report);
+    },
+    mix: mix(false, 20),
+    production: mix(true, 100),
+    day: async (report: Report) => {
+      const { measureDay } = await import('./day/measure.ts');
+      const ours = (values.cores ?? '16,2').split(',').map((cores) => tesseraFor(Number(cores)));
+      await measureDay(
+        [...ours, ...peers(['redis'])],
+        {
           ...effort(1),
           warmUpSeconds: Number(values.warm ?? 6 / hurry),
           perSecond: values.rate === undefined ? undefined : Number(values.rate),
-        }, report);
-      },
-      size: (report: Report) => {
-        const contestants = withRedis(tesseraFor(Number(values.cores ?? 16)));
-        return measureSize(contestants, Number(values.gb ?? 1) / hurry, rounds(1), report);
-      },
-      'second-core': async (report: Report) => {
-        const { measureSecondCore } = await import('./second-core/measure.ts');
-        await measureSecondCore({
+        },
+        report,
+      );
+    },
+    size: (report: Report) => {
+      const contestants = withRedis(tesseraFor(Number(values.cores ?? 16)));
+      return measureSize(contestants, Number(values.gb ?? 1) / hurry, rounds(1), report);
+    },
+    'second-core': async (report: Report) => {
+      const { measureSecondCore } = await import('./second-core/measure.ts');
+      await measureSecondCore(
+        {
           ...effort(3),
           warmUpSeconds: Number(values.warm ?? 8 / hurry),
           queuesFrom: values['queues-from'] ?? '.',
           shards: Number(values.shards ?? 16),
-          checkout: values.checkout,
-          giveUpUs: values['give-up-us'] === undefined ? undefined : Number(values['give-up-us']),
-          recordingsDir: values.recordings,
-        }, report);
-      },
-    }),
-    throughput: (report) => measureThroughput(withPeers(tessera(1), subject(16)), effort(5), report),
+        },
+        report,
+      );
+    },
     memory: (report) => measureMemory(withPeers(subject(1)), size(1_000_000, values.keys), effort(3), report),
     snapshots: (report) => measureSnapshots(withPeers(subject(2)), size(3_000_000, values.keys), effort(3), report),
     cores: (report) => measureCores(withPeers(), effort(5), report),
     setups: (report) => measureSetups(withRedis(tessera(4, 2)), effort(3), report),
     group: (report) => measureGroup(effort(5), report),
-    failover: (report) => measureFailover({
-      killCount: size(5, values.kills), quietMinutes: Number(values['quiet-minutes'] ?? 0.25) / hurry, nodeTimeoutMs: Number(values['node-timeout'] ?? 1000),
-    }, report),
     json: (report) => measureJson(subject(1), rounds(3), size(200_000, values.requests), report),
-    shards: async (report) => {
-      const contestants = withRedis(tessera(1, 1), tesseraFor(Number(values.cores ?? 16)));
-      await measureWrites(contestants, effort(5), report);
-      await measureLoading(contestants, size(10_000_000, values.keys), effort(1), report);
-      await measureSmallIndex(contestants, effort(1), report);
-    },
     cold: (report) => measureCold(subject(1), Math.max(4, size(48)) * 2 ** 20, size(200_000, values.requests), report),
     compression: async (report) => {
       const contestants = withPeers(subject(16)).filter(({ kind }) => kind !== 'redis');
@@ -158,8 +171,14 @@ export function partsOf(values: Values): Readonly<Record<string, (report: Report
     },
     corpus: (report) => measureCorpus(subject(1), size(200_000, values.keys), rounds(1), report),
     forwarding: (report) => measureForwarding(subject(1), rounds(3), size(600_000, values.requests), report),
-    'shards-commands': (report) => measureEachCommand([tessera(1, 1), tesseraFor(16), tesseraFor(64)], effort(3), report),
-    'shards-jobs': (report) => measureJobs([tessera(1, 1), tesseraFor(16), tesseraFor(64)], size(500_000, values.keys), report),
     vectors: (report) => measureVectors(withRedis(subject(1)), size(50_000, values.vectors), report),
   };
+}
+
+function withPeers(...ours: Contestant[]): Contestant[] {
+  return [...ours, ...peers()];
+}
+
+function withRedis(...ours: Contestant[]): Contestant[] {
+  return [...ours, ...peers(['redis'])];
 }

@@ -4,7 +4,6 @@ import { Random } from '../../src/base/random.ts';
 import type { RespClient } from '../../test/support/resp-client.ts';
 import { asMap, ReplyError } from '../../test/support/resp-reply.ts';
 import { type Contestant, withServer } from '../support/contestants.ts';
-import { beginStep, otherWork } from '../support/meter.ts';
 import { processorSeconds } from '../../src/benchmark/processor-time.ts';
 import { grouped, type Report, round, spread } from '../support/report.ts';
 import { median } from '../../src/benchmark/statistics.ts';
@@ -36,10 +35,8 @@ export async function measureCorpus(contestant: Contestant, count: number, round
       const bytes = await writeCorpus(client, count);
       rounds.push(new Map([['building the index', await buildMs(pid, client)]]));
       for (const [name, queryOf] of Object.entries(queries)) {
-        beginStep(name);
         rounds.at(-1)!.set(name, await queryMs(pid, client, (turn) => queryOf(turn, farOffset)));
       }
-      beginStep(otherWork);
       facts = `${grouped(count)} JSON documents of ${Math.round(bytes / 1e6)} MB with ${grouped(Number(asMap(await client.call('FT.INFO', 'i')).get('num_terms')))} terms`;
     });
   }

@@ -12,7 +12,6 @@ import { makeTempDir } from '../../test/support/temp-dir.ts';
 import { until } from '../../test/support/until.ts';
 import { type Contestant, withClient } from '../support/contestants.ts';
 import { flood } from '../support/flood.ts';
-import { beginStep, otherWork } from '../support/meter.ts';
 import { threadTimes } from '../../src/benchmark/processor-time.ts';
 import { type Load, redisBenchmark } from '../support/redis-benchmark.ts';
 import { type Report, round, spread, times } from '../support/report.ts';
@@ -116,13 +115,11 @@ async function measureCase({ rows, count, send, config = {}, listeners = [] }: C
   await configure(0);
   const sockets = deployed.flatMap(([primary]) => listeners.map((commands) => listen(primary!, commands)));
   const requestCount = Math.ceil(count / hurry / (pipeline * clientCount)) * pipeline * clientCount;
-  beginStep(rows.find((row) => row !== undefined));
   const [ours, theirs] = (await byTurns(deployed, warmUpRounds + rounds, async (servers) => {
     const clocks = servers.map(watchThreads);
     await send(servers, requestCount);
     return clocks.map((stop) => stop(requestCount));
   })).map((own) => own.slice(warmUpRounds));
-  beginStep(otherWork);
   if (sockets.some(({ destroyed }) => destroyed)) throw new Error('a listener was disconnected');
   for (const socket of sockets) socket.destroy();
   await configure(1);

@@ -8,7 +8,6 @@ import { allowedCpus } from '../../src/benchmark/affinity.ts';
 import { mainThreadSeconds, wholeProcessSeconds } from '../../src/benchmark/processor-time.ts';
 import { byTurns } from '../../src/benchmark/statistics.ts';
 import type { Server } from '../../test/support/server.ts';
-import { countRequests } from './meter.ts';
 import type { Run } from './workloads.ts';
 
 export interface Subject {
@@ -75,7 +74,6 @@ async function takeTurn({ servers, clients }: Subject): Promise<Turn> {
   const beganMs = performance.now();
   const { count } = await clients.run(turnSeconds);
   const elapsed = (performance.now() - beganMs) / 1000;
-  countRequests(count);
   await delay(servers.length === 1 ? pauseMs : replicatedPauseMs);
   const [generator, main, ...each] = cpuSeconds().map((seconds, i) => seconds - before[i]!);
   return { count, elapsed, generator: generator!, main: main!, primary: each[0]!, all: each.reduce((a, b) => a + b) };

@@ -4,10 +4,8 @@
  */
 import type { Server } from '../../test/support/server.ts';
 import type { Contestant } from './contestants.ts';
-import { beginStep, countRequests, otherWork } from './meter.ts';
 import { processorSeconds } from '../../src/benchmark/processor-time.ts';
 import { type Load, redisBenchmark } from './redis-benchmark.ts';
-import { grouped, percent, type Report, round, spread, times } from './report.ts';
 import { byTurns, median, medianRatio } from '../../src/benchmark/statistics.ts';
 
 export interface Effort {
@@ -74,14 +72,11 @@ export async function compare(contestants: readonly Contestant[], servers: reado
   const compared: Compared[] = [];
   for (const workload of workloads.filter(({ name }) => name.includes(only))) {
     console.log(`${workload.name} …`);
-    beginStep();
     let secondsEach = 0;
     for (const [i, server] of servers.entries()) secondsEach += 1 / (await warmUp(server, workload, warmUpSeconds[contestants[i]!.kind] / hurry)) / servers.length;
     const count = Math.ceil(Math.max(leastCount, runSeconds / hurry / secondsEach));
-    beginStep(workload.name);
     compared.push({ name: workload.name, runs: await byTurns(servers, rounds, (server) => runOnce(server, workload, count)) });
   }
-  beginStep(otherWork);
   return compared;
 }
 
@@ -99,7 +94,6 @@ async function runOnce(server: Server, workload: Workload, count: number): Promi
   await workload.prepare?.(server, count);
   const before = processorSeconds(server.pid);
   const sent = await workload.run(server, count);
-  countRequests(sent.count);
   return { ...sent, cpuUs: ((processorSeconds(server.pid) - before) * 1e6) / sent.count };
 }
 
@@ -108,33 +102,4 @@ export function cpuRatio(contestants: readonly Contestant[], { runs }: Compared,
   const costs = runs.map((own) => own.map(({ cpuUs }) => cpuUs));
   const [best] = costs.filter((_, i) => contestants[i]!.kind !== 'tessera').toSorted((a, b) => median(a) - median(b));
   return best === undefined ? Number.NaN : medianRatio(costs[index]!, best);
-}
-
-/** Adds the table and the chart of CPU time, and the table of rates. `unit` is what a workload counts. */
-export function reportCosts(contestants: readonly Contestant[], compared: readonly Compared[], unit: string, report: Report): void {
-  const names = contestants.map(({ name }) => name);
-  const ours = [...contestants.keys()].filter((i) => contestants[i]!.kind === 'tessera');
-  const of = (pick: (run: Run) => number, { runs }: Compared): number[][] => runs.map((own) => own.map(pick));
-  const costs = (row: Compared): number[][] => of(({ cpuUs }) => cpuUs, row);
-  report.table([`CPU µs per ${unit}`, ...names, 'Tessera ÷ best peer'], compared.map((row) => [
-    row.name, ...costs(row).map((values) => spread(values)), ours.map((i) => times(cpuRatio(contestants, row, i))).join(', '),
-  ]));
-  report.chart({ title: `CPU time per ${unit} in µs (less is better)`, series: names, groups: compared.map((row) => ({ name: row.name, values: costs(row) })) });
-  report.table([`${unit}s per second`, ...names, 'load generator busy'], compared.map((row) => [
-    row.name, ...of(({ perSecond }) => perSecond, row).map((values) => spread(values, grouped)),
-    percent(Math.max(...of(({ loadBusy }) => loadBusy ?? Number.NaN, row).map(median))),
-  ]));
-}
-
-export function reportLatencies(contestants: readonly Contestant[], compared: readonly Compared[], report: Report): void {
-  report.table(['p99 in ms', ...contestants.map(({ name }) => name)], compared.filter(({ runs }) => runs[0]![0]!.p99Ms !== undefined).map(({ name, runs }) => [
-    name, ...runs.map((own) => spread(own.map(({ p99Ms }) => p99Ms!), round)),
-  ]));
-}
-
-/** Keeps each Tessera's ratio for each workload as a figure that the docs can quote, named as `GET, 16 shards`. */
-export function quoteRatios(contestants: readonly Contestant[], compared: readonly Compared[], report: Report): void {
-  for (const [i, { kind, name }] of contestants.entries()) {
-    if (kind === 'tessera') for (const row of compared) report.figure(`${row.name}, ${i === 0 ? 'one shard' : name.replace('Tessera, ', '')}`, round(cpuRatio(contestants, row, i)));
-  }
 }

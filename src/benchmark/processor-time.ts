@@ -1,4 +1,4 @@
-/** Measures the CPU time and the I/O of another process. */
+/** Measures the CPU time of another process. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { linuxFfi, pointer } from '../base/ffi.ts';
 
@@ -26,11 +26,7 @@ export function wholeProcessSeconds(pid: number): number {
 }
 
 export function mainThreadSeconds(pid: number): number {
-  return threadSeconds(pid, pid);
-}
-
-export function threadSeconds(pid: number, thread: number): number {
-  return Number(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8').split(' ')[0]) / 1e9;
+  return Number(readFileSync(`/proc/${pid}/task/${pid}/schedstat`, 'utf8').split(' ')[0]) / 1e9;
 }
 
 export interface ThreadTime {
@@ -57,10 +53,4 @@ export function childSeconds(pid: number): number {
     .replace(/^.*\) /s, '')
     .split(' ');
   return (Number(fields[13]) + Number(fields[14])) / ticksPerSecond;
-}
-
-/** Returns the sum of some counters in /proc/PID/io. */
-export function ioCount(pid: number, ...names: string[]): number {
-  const text = readFileSync(`/proc/${pid}/io`, 'latin1');
-  return names.reduce((sum, name) => sum + Number(new RegExp(`${name}: (\\d+)`).exec(text)![1]), 0);
 }

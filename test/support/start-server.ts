@@ -48,9 +48,6 @@ export interface StartOptions {
 
 export type Transport = 'tcp' | 'tls' | 'unix';
 
-/** Lets the bench give directives to all Tesseras that it starts, over those of their callers, and watch them. */
-export const everyTessera: { config?: StartOptions['config']; onStarted?: (server: Server) => void } = {};
-
 const root = new URL('../..', import.meta.url).pathname;
 /**
  * Arenas with a head start count as gigabytes, for which each thread would collect its heap while it starts. The
@@ -99,11 +96,9 @@ export async function startTessera(options: StartOptions = {}): Promise<Server> 
   const defaults = { save: '', 'enable-debug-command': 'yes', 'search-timeout': '0', 'io-threads-always-active': isAlwaysActive, ...threads };
   // Like all other servers of tests, members write no files unless they are told to.
   const isMember = options.config?.['group'] !== undefined || options.config?.['sync-replication'] === 'yes';
-  const config = { ...(isMember && { appendonly: 'no' }), ...options.config, ...everyTessera.config };
+  const config = { ...(isMember && { appendonly: 'no' }), ...options.config };
   const prepared = await prepare({ ...options, config }, defaults);
-  const server = await launch(tesseraCommand(options), prepared, options);
-  everyTessera.onStarted?.(server);
-  return server;
+  return await launch(tesseraCommand(options), prepared, options);
 }
 
 /** Tessera with a configuration file, which names `port`, and with directives behind it, ready. Its directory is that of the file. */

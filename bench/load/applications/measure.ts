@@ -6,7 +6,6 @@ import { until } from '../../../test/support/until.ts';
 import { openQueue } from '../../support/bullmq.ts';
 import { type Contestant, withClient, withServers } from '../../support/contestants.ts';
 import { info } from '../../support/info.ts';
-import { beginStep, otherWork } from '../../support/meter.ts';
 import type { Report } from '../../support/report.ts';
 import { type Half, inShortTurns, pinToCores, type Subject as TurnSubject } from '../../support/short-turns.ts';
 import { byTurns, median } from '../../../src/benchmark/statistics.ts';
@@ -58,7 +57,7 @@ export async function measureApplications(
         continue;
       }
       const subjects = 'exchange' in load ? await prepare(load, servers, ports, effort) : await prepareQueues(servers, effort);
-      const runs = await runFully(load.name, contestants, subjects, effort);
+      const runs = await runFully(contestants, subjects, effort);
       const paced = 'exchange' in load ? await runPaced(contestants, subjects, runs, effort) : [];
       results.push({ name: load.name, summary: load.summary, runs, paced });
       for (const { clients } of subjects) await clients.close();
@@ -125,18 +124,14 @@ export async function send(server: Server, commands: readonly Command[]): Promis
 }
 
 async function runFully(
-  name: string, contestants: readonly Contestant[], subjects: readonly Subject[], effort: TurnsEffort,
+  contestants: readonly Contestant[], subjects: readonly Subject[], effort: TurnsEffort,
 ): Promise<Half[][]> {
   const { turnCount, hurry, warmUpSeconds } = effort;
   using _ = pinToCores(subjects.map(({ servers }) => servers));
-  beginStep();
   for (const [i, { clients }] of subjects.entries()) {
     await clients.run(contestants[i]!.kind === 'tessera' ? warmUpSeconds : peerWarmUpSeconds / hurry);
   }
-  beginStep(name);
-  const runs = await inShortTurns(subjects, turnCount);
-  beginStep(otherWork);
-  return runs;
+  return await inShortTurns(subjects, turnCount);
 }
 
 /** Runs the Tesseras and the reference, which follows them, at a third of the reference's rate. */

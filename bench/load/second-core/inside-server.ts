@@ -1,4 +1,5 @@
 /** A server with its clients inside (inside.c). Its process is stopped between runs, so that it takes no CPU time. */
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync, readSync, writeSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
@@ -10,7 +11,7 @@ import { makeTempDir, removeTempDir } from '../../../test/support/temp-dir.ts';
 import { until } from '../../../test/support/until.ts';
 import { withClient } from '../../support/contestants.ts';
 import { info } from '../../support/info.ts';
-import { mainThreadSeconds, wholeProcessSeconds } from '../../../src/benchmark/processor-time.ts';
+import { wholeProcessSeconds } from '../../../src/benchmark/processor-time.ts';
 import type { RoundTrip } from '../../../src/benchmark/exchanges.ts';
 import type { Command } from '../../../src/benchmark/loads.ts';
 import { send } from '../applications/measure.ts';
@@ -25,20 +26,26 @@ export interface PreparedLoad {
 export interface Run {
   readonly elapsedUs: number;
   readonly cpuUs: number;
-  readonly mainUs: number;
 }
 
 // The layout of `shared` in inside.c, in words of 64 bits.
-const Header = { clients: 0, activeClients: 1, exchanges: 2, isRecording: 3, events: 4, refusesDirect: 5 } as const;
+const Header = { clients: 0, activeClients: 1, exchanges: 2 } as const;
 const ClientWord = { done: 0, errors: 1, owedReplies: 2 } as const;
-const [wordBytes, clientWords, eventsMax] = [8, 16, 2 ** 19];
+const [wordBytes, clientWords] = [8, 16];
 const clientsAt = 16;
-const eventsAt = clientsAt + 1024 * clientWords;
-const exchangesAt = eventsAt + eventsMax;
+const exchangesAt = clientsAt + 1024 * clientWords;
 const requestsAt = exchangesAt + 3 * 2 ** 16;
 
 /** A process that goes on first runs its overdue timers. */
 const settleMs = 100;
+
+/** Compiles inside.c, and returns the path of the library. */
+export function compileInsideClients(): string {
+  const library = join(makeTempDir('inside'), 'inside.so');
+  const options = ['-O2', '-U_FORTIFY_SOURCE', '-shared', '-fPIC', '-ftls-model=initial-exec'];
+  execFileSync('cc', [...options, '-o', library, join(import.meta.dirname, 'inside.c'), '-ldl']);
+  return library;
+}
 
 export class InsideServer {
   readonly #load: PreparedLoad;
@@ -84,36 +91,14 @@ export class InsideServer {
 
   async run(seconds: number): Promise<Run> {
     const { pid } = this.#server!;
-    const totals = (): number[] => [
-      this.exchangeCount,
-      performance.now() / 1000,
-      wholeProcessSeconds(pid),
-      mainThreadSeconds(pid),
-    ];
+    const totals = (): number[] => [this.exchangeCount, performance.now() / 1000, wholeProcessSeconds(pid)];
     return await this.#underLoad(this.#load.clientCount, async () => {
       const before = totals();
       await this.#serveFor(seconds);
       const [count, ...times] = totals().map((total, i) => total - before[i]!);
-      const [elapsedUs, cpuUs, mainUs] = times.map((time) => (time * 1e6) / count!);
-      return { elapsedUs: elapsedUs!, cpuUs: cpuUs!, mainUs: mainUs! };
+      const [elapsedUs, cpuUs] = times.map((time) => (time * 1e6) / count!);
+      return { elapsedUs: elapsedUs!, cpuUs: cpuUs! };
     });
-  }
-
-  /** Returns the events (events.ts) of a run in which only so many clients send. */
-  async record(seconds: number, clientCount: number): Promise<Uint32Array> {
-    this.#write(Header.events, [0]);
-    await this.#underLoad(clientCount, async () => {
-      this.#write(Header.isRecording, [1]);
-      await this.#serveFor(seconds);
-      this.#write(Header.isRecording, [0]);
-    });
-    const count = Math.min(eventsMax, Number(this.#read(Header.events, 1)[0]));
-    return new Uint32Array(this.#read(eventsAt, count).buffer);
-  }
-
-  /** Has a server with probes queue all commands from now on. */
-  refuseDirectExecution(): void {
-    this.#write(Header.refusesDirect, [1]);
   }
 
   async info(section: string): Promise<Map<string, string>> {

@@ -18,12 +18,9 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
-#include <time.h>
 
-enum { clients_max = 1024, exchanges_max = 1 << 16, events_max = 1 << 19, fds_max = 8192, completions_max = 1024 };
+enum { clients_max = 1024, exchanges_max = 1 << 16, fds_max = 8192, completions_max = 1024 };
 enum { client_network = 127 << 8 | 77, real_events_min = 8, idle_wait_ms = 20 };
-// As in events.ts.
-enum { event_turn, event_exchange, event_write_begin, event_write_end, in_worker = 128 };
 
 typedef struct {
   volatile long done, errors, owed_replies, unsent_bytes;
@@ -32,12 +29,10 @@ typedef struct {
   long padding[6];
 } Client;
 typedef struct { long offset, bytes, replies; } Exchange;
-typedef struct { uint32_t ns, code; } Event;
 
 static struct {
-  volatile long clients, active_clients, exchanges, is_recording, events, refuses_direct, padding[10];
+  volatile long clients, active_clients, exchanges, padding[13];
   Client client[clients_max];
-  Event event[events_max];
   Exchange exchange[exchanges_max];
   char requests[];
 } *shared;
@@ -50,7 +45,6 @@ typedef struct {
 
 static struct { volatile int epoll, events; epoll_data_t data; } watched[clients_max];
 static Client *clients_by_fd[fds_max];
-static __thread int is_door;
 
 #define REAL(name) ({ static __typeof__(name) *real; real ? real : (real = dlsym(RTLD_NEXT, #name)); })
 
@@ -62,17 +56,6 @@ __attribute__((constructor)) static void map_shared_file(void) {
   if (shared != MAP_FAILED) return;
   perror("cannot map INSIDE_FILE");
   exit(1);
-}
-
-// Also called by probes.ts, which learns from the result whether to refuse direct execution.
-int record_event(int kind, int subject) {
-  long at = shared->is_recording ? __sync_fetch_and_add(&shared->events, 1) : events_max;
-  if (at < events_max) {
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    shared->event[at] = (Event){now.tv_sec * 1000000000 + now.tv_nsec, subject << 8 | (is_door ? 0 : in_worker) | kind};
-  }
-  return shared->refuses_direct;
 }
 
 static Client *client_of(unsigned fd) { return fd < fds_max ? clients_by_fd[fd] : 0; }
@@ -126,7 +109,6 @@ ssize_t read(int fd, void *target, size_t room) {
     c->offset = next->offset;
     c->unsent_bytes = next->bytes;
     c->owed_replies = next->replies;
-    record_event(event_exchange, 0);
   }
   long bytes = min(c->unsent_bytes, room);
   memcpy(target, shared->requests + c->offset, bytes);
@@ -148,14 +130,6 @@ ssize_t writev(int fd, const struct iovec *parts, int count) {
 
 ssize_t write(int fd, const void *source, size_t bytes) {
   return client_of(fd) ? writev(fd, &(struct iovec){(void *)source, bytes}, 1) : REAL(write)(fd, source, bytes);
-}
-
-// Tessera writes its AOFs with this call.
-ssize_t pwrite64(int fd, const void *source, size_t bytes, off64_t position) {
-  record_event(event_write_begin, fd);
-  ssize_t written = REAL(pwrite64)(fd, source, bytes, position);
-  record_event(event_write_end, fd);
-  return written;
 }
 
 int close(int fd) {
@@ -196,10 +170,6 @@ int epoll_wait(int epoll, struct epoll_event *events, int room, int ms) {
     if (watched[next].events & EPOLLIN && is_readable(&shared->client[next])) {
       events[count++] = (struct epoll_event){EPOLLIN, watched[next].data};
     }
-  }
-  if (count) {
-    is_door = 1;
-    record_event(event_turn, 0);
   }
   int others = REAL(epoll_wait)(epoll, events + count, room - count, count ? 0 : ms);
   return others < 0 && count ? count : count + others;
