@@ -14,6 +14,11 @@ export const notThatPrimary = 'NOMASTERLINK This node has no slots, and is not k
 export const failingOver = "NOMASTERLINK Can't SYNC while failing over";
 export const notInSync = "NOMASTERLINK Can't SYNC while not connected with my master";
 
+/** With this prefix a Redis tries again later, and does not fall back on SYNC. */
+export function replicaLacks(command: string): string {
+  return `NOMASTERLINK This replica cannot apply the next write, which needs a server that has ${command}`;
+}
+
 export function unsupportedFilter(option: string): string {
   return `ERR Unsupported rdb-filter-only option: ${option}`;
 }

@@ -9,7 +9,7 @@ import { isLong } from '../support/long-run.ts';
 import { hasRedis } from '../support/redis-binary.ts';
 import { ReplyError } from '../support/resp-reply.ts';
 import { connect, startRedis, startTessera } from '../support/start-server.ts';
-import { within } from '../support/until.ts';
+import { until } from '../support/until.ts';
 import { blocksOf, evaluate, hasTlsTools, Reader, rowsOf } from './reader.ts';
 
 /** Makes the certificates of tls.md for the hosts of the examples, and sets `TLS` for the commands. */
@@ -171,7 +171,9 @@ describe.runIf(hasRedis())('with redis-cli', () => {
     await reader.run('redis-cli FAILOVER');
     await reader.waitFor('redis-cli -p 7000 INFO replication', 'role:master');
     await reader.run('redis-cli -p 7000 SADDEX members EX 100 MEMBERS 1 one');
-    await within('the old server has exited at a command that it lacks', redis.exited);
+    await until('the old server is refused at a command that it lacks', () => redis.log.includes('cannot apply'));
+    expect(await reader.run('redis-cli INFO replication')).toContain('master_link_status:down');
+    await redis.kill();
   });
 
   test.runIf(hasTlsTools)('tls.md: certificates, a server, a renewal, a user by certificate, and a group', async () => {

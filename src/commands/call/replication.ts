@@ -84,6 +84,8 @@ export interface ReplicaFacts {
   readonly knowsNewIds?: boolean;
   readonly takesUncompressed?: boolean;
   readonly compressesValues?: boolean;
+  /** Whether it ends its link at a command that it cannot apply. */
+  readonly checksCommands?: boolean;
   /** Whether it is a Valkey that has types of its own in data sets. */
   readonly isValkey?: boolean;
   /** The name of a synchronous replica among those who elect, and whether it may be in sync. */

@@ -10,7 +10,8 @@ import { type PartSink, partsEnd, readPart } from '../../keyspace/value-parts.ts
 import { BadFormatError } from '../../persistence/rdb/bad-format.ts';
 import { RdbType } from '../../persistence/rdb/rdb-types.ts';
 import {
-  hasValidFooter, measurePayload, passPayload, type PayloadSize, restorePayload, type RestoreTarget, writePayload,
+  hasValidFooter, isCommonPayload, measurePayload, passPayload, type PayloadSize, restorePayload, type RestoreTarget,
+  writePayload,
 } from '../../persistence/rdb/value-codec.ts';
 import * as errors from '../../protocol/errors.ts';
 import { emitValueAtomically } from '../emit-entry.ts';
@@ -34,8 +35,6 @@ const frequency = options.integer('freq', usage);
 const clockMask = 0xffffff;
 const frequencyMax = 255;
 const firstOption = 4;
-/** Redis and Valkey do not read each other's types above this one. */
-const newestCommonType = RdbType.streamListpacks3;
 /** The bytes of a string that take as long as an element: they are checked, maybe decompressed, and copied. */
 const restoredBytesPerElement = 32;
 /** The types in which each string is one element. In the others a string may be a listpack of many. */
@@ -210,14 +209,16 @@ function keep(call: Call, entry: number, isMended: boolean): void {
   call.changes++;
 }
 
-/** Leaves the payload as the effect, unless others may not know its type or would have to put it right again. */
+/** Leaves the payload as the effect, unless others may not know its type or version, or would have to put it right again. */
 function logRestore(call: Call, entry: number, isMended: boolean): void {
   const { effects } = call;
   if (!effects.enabled) return;
   call.keyspaceOf(1).noteRenewed(call.db, entry);
   const expiry = expiryOf(call.keyspaceOf(1).arena, entry);
   noteChange(call, 1, KeyEvent.restore);
-  if (isMended || join.at !== 0 || call.bytes[call.offset(3)]! > newestCommonType) return emitValueAtomically(effects, call.db, call.keyspaceOf(1), entry);
+  if (isMended || join.at !== 0 || !isCommonPayload(call.bytes, call.offset(3), call.length(3))) {
+    return emitValueAtomically(effects, call.db, call.keyspaceOf(1), entry);
+  }
   beginEffect(call, 1, 'RESTORE', 5);
   effects.text(expiry === 'none' ? '0' : String(expiry));
   effects.bytes(call.bytes, call.offset(3), call.length(3));

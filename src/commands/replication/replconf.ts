@@ -31,6 +31,7 @@ const options = new CommandOptions<Answering, DoorCall>({ unknown: (call, i) => 
     if (capability === 'psync2') introduce(call, { knowsNewIds: true });
     if (capability === 'uncompressed') introduce(call, { takesUncompressed: true });
     if (capability === 'value-compression') introduce(call, { compressesValues: true });
+    if (capability === 'checks-commands') introduce(call, { checksCommands: true });
     if (capability === 'sync-replica') introduce(call, { isSyncEligible: true });
   })
   .on('ack', 1, (answering, call, i) => {

@@ -182,6 +182,12 @@ export function hasValidFooter(bytes: Uint8Array, offset: number, length: number
   return statedLow === low && statedHigh === high;
 }
 
+/** Whether Redis 7.0 and all later servers take a valid payload, to judge by its type and version. */
+export function isCommonPayload(bytes: Uint8Array, offset: number, length: number): boolean {
+  const version = versionAt(bytes, offset + length - FOOTER_BYTES);
+  return bytes[offset]! <= RdbType.streamListpacks2 && version <= WRITTEN_VERSION;
+}
+
 function checksumOf(bytes: Uint8Array, offset: number, length: number): Crc64 {
   checksum.low = checksum.high = 0;
   return checksum.update(bytes, offset, length);

@@ -220,7 +220,10 @@ export class Feed {
       }
       if (replica.position >= backlog.end) return true;
       if (session.connection.output.pendingBytes >= feedWaitingBytesMax) return false;
-      const bytes = backlog.read(replica.position, Math.min(feedPieceBytes, (replica.note?.position ?? Infinity) - replica.position));
+      const wanted = Math.min(replica.position + feedPieceBytes, replica.note?.position ?? Infinity);
+      const end = replica.guard?.(backlog, wanted) ?? wanted;
+      if (end === replica.position) return true;
+      const bytes = backlog.read(replica.position, end - replica.position);
       replica.position += bytes.length;
       this.#host.stats.add(Counter.replicationBytesOut, bytes.length);
       door.push(session, bytes);

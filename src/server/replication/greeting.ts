@@ -56,6 +56,7 @@ export function greetingOf(
   const capabilities = [
     'eof',
     'psync2',
+    'checks-commands',
     ...(takesUncompressed ? ['uncompressed'] : []),
     ...(values['value-compression'] ? ['value-compression'] : []),
   ];

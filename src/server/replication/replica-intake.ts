@@ -2,13 +2,14 @@
 import { isDefect } from '../../base/assert.ts';
 import type { Host } from '../host.ts';
 import type { Feed } from './feed.ts';
+import { type AskingHost, ForeignReplicas } from './foreign-replicas.ts';
 import { sendDataSet, takeDataSet } from './full-sync.ts';
 import type { Replica, SendingHost } from './replica.ts';
 import type { PlaceSource } from './saved-place.ts';
 import { SyncQueue } from './sync-queue.ts';
 
 /** What is needed of the node. */
-export type IntakeHost = SendingHost & Pick<Host, 'cluster' | 'persistence' | 'pool'>;
+export type IntakeHost = SendingHost & AskingHost & Pick<Host, 'cluster' | 'persistence' | 'pool'>;
 
 export interface IntakeParts {
   readonly feed: Feed;
@@ -19,6 +20,7 @@ export interface IntakeParts {
 
 export class ReplicaIntake {
   readonly counts = { full: 0, continued: 0, refused: 0, backups: 0 };
+  readonly foreign: ForeignReplicas;
   readonly #host: IntakeHost;
   readonly #parts: IntakeParts;
   readonly #queue: SyncQueue;
@@ -26,6 +28,7 @@ export class ReplicaIntake {
   constructor(host: IntakeHost, parts: IntakeParts) {
     this.#host = host;
     this.#parts = parts;
+    this.foreign = new ForeignReplicas(host, parts.feed);
     this.#queue = new SyncQueue({
       host, connectedCount: () => parts.feed.count, begin: (replicas) => { this.#sync(replicas).catch((error: Error) => this.#dropUnserved(replicas, error)); },
     });
@@ -42,6 +45,7 @@ export class ReplicaIntake {
     const { history } = feed;
     feed.add(replica);
     replica.usesPsync = id !== undefined;
+    replica.guard = this.foreign.guardOf(replica);
     replica.acknowledgedMs = clock.now();
     if (id !== undefined && history.isExact && history.includes(id, next) && feed.has(next)) {
       logger.notice(`Partial resynchronization request from ${replica.name} accepted. Sending ${history.offset - next + 1} bytes of backlog starting from offset ${next}.`);

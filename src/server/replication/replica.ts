@@ -2,10 +2,14 @@
 import type { Session } from '../../door/clients/session.ts';
 import type { ReplicaFigures, Slowness } from '../../observe/replication-figures.ts';
 import { AnswerTime } from '../../replication/answer-time.ts';
+import type { Backlog } from '../../replication/backlog.ts';
 import type { Host } from '../host.ts';
 
 /** What is needed of the node to send to its replicas. */
 export interface SendingHost extends Pick<Host, 'config' | 'clock' | 'door' | 'logger' | 'pool' | 'stats'> {}
+
+/** Returns the position up to which a replica may be sent the stream for now, which is at most `end`. */
+export type StreamGuard = (backlog: Backlog, end: number) => number;
 
 export class Replica {
   readonly session: Session;
@@ -19,6 +23,9 @@ export class Replica {
   takesUncompressed = false;
   /** Whether it had value-compression on when it connected. */
   compressesValues = false;
+  /** Whether it ends its link at a command that it cannot apply, as a Tessera does. Others get a guard. */
+  checksCommands = false;
+  guard: StreamGuard | undefined;
   /** Whether it is a Valkey with types of its own in data sets, which reads none of Redis's newer ones. */
   isValkey = false;
   /**

@@ -259,6 +259,8 @@ export class Replication implements Commands, StreamSource {
     const replica = this.#replicaFor(client);
     if (replica.syncName !== '' && this.sync.primary === undefined) return errors.notInTerm;
     if (isMeantForAnother(this.#host.cluster?.state, replica.nodeId)) return errors.notThatPrimary;
+    const refusal = this.#intake.foreign.refusalOf(replica, id);
+    if (refusal !== undefined) return refusal;
     replica.mayListUsers = mayListUsers;
     // An earlier link of the same replica may not have been found dead yet.
     for (const { syncName, session } of this.#feed.replicas) if (syncName !== '' && syncName === replica.syncName) this.#dropReplica(session);
