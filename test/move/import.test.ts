@@ -58,7 +58,9 @@ describe.each(hasRedis() ? ['redis', ...longOnly('tessera')] : ['tessera'])('fro
   });
 
   test.each(['PSYNC', 'SCAN and CLIENT TRACKING', ...longOnly('SCAN and keyspace events')])('an import by %s follows changes over broken links', async (way) => {
-    const words = way === 'PSYNC' ? [urlOf(source)] : way.endsWith('events') ? [urlOf(source), '--scan', '--enable-events'] : [hostedUrlOf(source)];
+    const words = way === 'PSYNC' ? [urlOf(source)] : way.endsWith('events') ? [urlOf(source), '--scan'] : [hostedUrlOf(source)];
+    const classes = way.endsWith('events') ? 'AE' : '';
+    await from.call('CONFIG', 'SET', 'notify-keyspace-events', classes);
     const following = new Following([...words, urlOf(target), '--db', '0:1']);
     const random = new Random(5);
     await until('the import has caught up', async () => {
@@ -75,7 +77,8 @@ describe.each(hasRedis() ? ['redis', ...longOnly('tessera')] : ['tessera'])('fro
     await following.end();
     expect(following.output.includes('everything again')).toBe(way !== 'PSYNC');
     await expectEqual(hostedUrlOf(source, '/0'), urlOf(target, '/1'));
-    expect([await to.call('FCALL', 'one', 0), await from.call('CONFIG', 'GET', 'notify-keyspace-events')]).toEqual([2, ['notify-keyspace-events', '']]);
+    expect([await to.call('FCALL', 'one', 0), await from.call('CONFIG', 'GET', 'notify-keyspace-events')]).toEqual([2, ['notify-keyspace-events', classes]]);
+    await from.call('CONFIG', 'SET', 'notify-keyspace-events', '');
   });
 
   test.runIf(isLong && kind === 'tessera')('reading keys for a move does not count as using them', async () => {

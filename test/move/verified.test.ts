@@ -90,6 +90,20 @@ describe.each(hasRedis() ? ['redis', ...longOnly('tessera')] : ['tessera'])('fro
     expect([await to.call('GET', 'session'), (await following.interrupt()).code]).toEqual(['new', 1]);
   });
 
+  test.each([
+    ['the first copy', []],
+    ['a round', ['--follow']],
+  ])('it stops in the middle of %s when a client writes', async (_, options) => {
+    const words = [urlOf(source), urlOf(target), '--scan', '--rate', '100', '--db', '0:0'];
+    const following = options.length > 0 ? await inSync(words[0]!, ...words.slice(2)) : undefined;
+    await run(from, times(2000, (i) => `SET key:${i} old`));
+    const outcome = following?.outcome ?? runProgram(['import', ...words]);
+    await until('keys arrive', async () => Number(await to.call('DBSIZE')) > 0);
+    await run(to, ['SET mine new']);
+    expect(await outcome).toMatchObject({ code: 1, errors: expect.stringContaining('a client has written') });
+    expect(await to.call('DBSIZE')).toBeLessThan(2000);
+  });
+
   test('one EXPIRE does not have a busy key dumped in each round, and no command is lost or repeated', async () => {
     const following = await inSync(urlOf(source));
     await run(from, ['CONFIG RESETSTAT', 'RPUSH busy 1', 'EXPIRE busy 5000']);
@@ -118,8 +132,21 @@ describe.each(hasRedis() ? ['redis', ...longOnly('tessera')] : ['tessera'])('fro
     expect(following.output).toContain(reason);
   });
 
+  test.each([
+    ['+@all', 'CLIENT TRACKING', ''],
+    ['+@all -client', 'keyspace events', 'AE'],
+  ])('with %s, --enable-events uses %s, so that a kill would leave the setting at %j', async (rules, way, classes) => {
+    const setting = async (): Promise<unknown> => (await from.call('CONFIG', 'GET', 'notify-keyspace-events') as string[])[1];
+    const following = await inSync(await urlWith(rules), '--scan', '--enable-events');
+    expect([await setting(), following.output]).toEqual([classes, expect.stringContaining(`by SCAN and ${way}`)]);
+    await run(from, ['SET late 1']);
+    await following.end();
+    expect([await setting(), await to.call('GET', 'late')]).toEqual(['', '1']);
+  });
+
   test.runIf(isLong)('changes that events tell of need no comparison of all keys, and one that is only counted does', async () => {
-    const following = await inSync(urlOf(source), '--scan', '--enable-events');
+    await run(from, [setEvents('AE')]);
+    const following = await inSync(urlOf(source), '--scan');
     await run(from, ['PFADD visitors a b']);
     await following.says(/can switch[^]*can switch/);
     expect(following.output).not.toContain('Comparing');

@@ -6,20 +6,36 @@ import { pairsOf } from '../../health/info-fields.ts';
 import { CommandError } from '../usage.ts';
 import type { Progress } from './progress.ts';
 import type { Side } from './side.ts';
+import type { TargetWriter } from './target-writer.ts';
+
+/** The latest count of each process and database. */
+export type WriteCounts = Map<string, number>;
+
+interface Parts {
+  readonly target: Side;
+  readonly databases: ReadonlyMap<number, number>;
+  readonly progress: Progress;
+  readonly writeCounts: WriteCounts;
+}
+
+/** The time between two checks while the import writes. */
+const checkMs = 20;
 
 export class ClientWrites {
-  readonly #target: Side;
-  readonly #dbs: readonly number[];
-  /** The latest count of each process and database. */
-  readonly #counts = new Map<string, number>();
+  readonly #parts: Parts;
+  readonly #writer: TargetWriter;
+  /** So many of the import's commands are known to have come before any client's write. */
+  #harmlessCount = 0;
+  #dueMs = 0;
 
-  private constructor(target: Side, dbs: readonly number[]) {
-    this.#target = target;
-    this.#dbs = dbs;
+  private constructor(parts: Parts, writer: TargetWriter) {
+    this.#parts = parts;
+    this.#writer = writer;
   }
 
-  /** Resolves with undefined if the import's own writes would count. */
-  static async fromNow(target: Side, dbs: readonly number[], progress: Progress): Promise<ClientWrites | undefined> {
+  /** Has `writer` fail once a client has written. Resolves with undefined if the import's own writes would count. */
+  static async watch(parts: Parts, writer: TargetWriter): Promise<ClientWrites | undefined> {
+    const { target, progress } = parts;
     for (const node of target.nodes) {
       if ((await target.tryCall(node, 0, 'CLIENT', 'NO-TOUCH', 'ON')) !== undefined) continue;
       progress.note(
@@ -27,26 +43,42 @@ export class ClientWrites {
       );
       return undefined;
     }
-    const writes = new ClientWrites(target, dbs);
+    const writes = new ClientWrites(parts, writer);
     await writes.expectNone();
+    writer.onAnswered = () => writes.#checkIfDue();
     return writes;
   }
 
-  /** Throws CommandError if a client has written since the last call. A process counts from when it is first seen. */
+  /** Throws CommandError if a client has written. A process counts from when it is first seen. */
   async expectNone(): Promise<void> {
-    const target = this.#target;
+    const { target, databases, writeCounts } = this.#parts;
+    const { answeredCount } = this.#writer;
     for (const info of await target.infos('server', 'databases')) {
-      for (const db of this.#dbs) {
+      for (const db of databases.values()) {
         const name = `${info.get('run_id')} ${db}`;
         const count = Number(pairsOf(info.get(`database_${db}`) ?? '').get('writes') ?? 0);
-        if (count > (this.#counts.get(name) ?? count)) {
-          throw new CommandError(
-            `a client has written to database ${db} of ${target.name}, so the import has stopped ` +
-              'and leaves it as it is. Later changes of the source are not copied',
-          );
-        }
-        this.#counts.set(name, count);
+        if (count > (writeCounts.get(name) ?? count)) throw this.#failure(db);
+        writeCounts.set(name, count);
       }
     }
+    this.#harmlessCount = Math.max(this.#harmlessCount, answeredCount);
+  }
+
+  async #checkIfDue(): Promise<void> {
+    if (performance.now() < this.#dueMs) return;
+    this.#dueMs = Infinity;
+    await this.expectNone();
+    this.#dueMs = performance.now() + checkMs;
+  }
+
+  #failure(db: number): CommandError {
+    const outcome =
+      this.#writer.sentCount === this.#harmlessCount
+        ? 'and leaves it as it is'
+        : 'in the middle of its own writes, which may have replaced that one';
+    return new CommandError(
+      `a client has written to database ${db} of ${this.#parts.target.name}, so the import has stopped ${outcome}. ` +
+        'Nothing more is copied',
+    );
   }
 }

@@ -6,7 +6,7 @@
  */
 import { formatAmount, formatCount, formatKeys, plural } from '../amounts.ts';
 import { CommandError } from '../usage.ts';
-import { ClientWrites } from './client-writes.ts';
+import { ClientWrites, type WriteCounts } from './client-writes.ts';
 import type { Definitions } from './definitions.ts';
 import { EventFeed } from './event-feed.ts';
 import { Evictions } from './evictions.ts';
@@ -29,6 +29,8 @@ export interface RunParts {
   readonly databases: ReadonlyMap<number, number>;
   readonly definitions: Definitions;
   readonly progress: Progress;
+  /** These outlast the run, since the next one empties the target. */
+  readonly writeCounts: WriteCounts;
 }
 
 /** So many changed keys are remembered during a scan before they are copied. */
@@ -70,6 +72,8 @@ export class CopyRun {
   /** Finds the way to the source's keys and changes, and leaves the target as it is. Throws CommandError if there is none. */
   async begin(): Promise<void> {
     const { request, source, databases, progress } = this.#parts;
+    // With --merge the target is meant to have other writers.
+    if (request.existingKeys !== 'merge') this.#clientWrites = await ClientWrites.watch(this.#parts, this.#writer);
     const total = [...source.databases].reduce((sum, [db, { keys }]) => sum + (databases.has(db) ? keys : 0), 0);
     this.#timer = setInterval(() => {
       if (this.keyCount > 0) progress.show(this.keyCount / total, `${formatCount(this.keyCount)} of ${formatKeys(total)}`);
@@ -90,16 +94,14 @@ export class CopyRun {
   }
 
   async copyAll(): Promise<void> {
-    const { request, source, target, databases, definitions, progress } = this.#parts;
+    const { source, target, definitions } = this.#parts;
     this.#evictions = await Evictions.fromNow(target);
     await definitions.copyFunctions();
     await (this.#replicas.length > 0 ? this.#loadSnapshots() : this.#scan());
     await this.#writer.drain();
     clearInterval(this.#timer);
     await source.checkLayout();
-    // With --merge the target is meant to have other writers.
-    if (!request.follows || request.existingKeys === 'merge') return;
-    this.#clientWrites = await ClientWrites.fromNow(target, [...databases.values()], progress);
+    await this.checkClients();
   }
 
   /** Throws CommandError if clients have begun to write to the target. */
@@ -170,6 +172,7 @@ export class CopyRun {
       for (const key of keys) this.#verifier.noteChange(db, key);
     }
     await this.#writer.drain();
+    if (repeated + copied > 0 || wrong !== undefined) await this.checkClients();
     if (wrong === undefined) await this.#compareIfFull();
     return repeated || copied;
   }
@@ -216,6 +219,9 @@ export class CopyRun {
       const listener = new EventFeed(source, node, request.enablesEvents, (db, key) => this.#copier.noteChange(db, key));
       this.#listeners.push(listener);
       await listener.open();
+      if (listener.formerSetting !== undefined) {
+        progress.note(`notify-keyspace-events of ${source.name} is changed until the end: it was "${listener.formerSetting}"`);
+      }
       if (listener.isUnsure) progress.note(`${source.name} allows neither CONFIG nor CLIENT TRACKING: its notify-keyspace-events has to be AE`);
     }
     this.way = request.follows ? `SCAN and ${this.#listeners[0]!.way}` : 'SCAN';

@@ -44,6 +44,8 @@ export class EventFeed {
   /** Whether nobody knows if the events are on. */
   isUnsure = false;
   eventCount = 0;
+  /** What the setting was, if it has been changed. */
+  formerSetting: string | undefined;
   readonly #side: Side;
   readonly #node: Node;
   readonly #enablesEvents: boolean;
@@ -51,8 +53,6 @@ export class EventFeed {
   #link: Link | undefined;
   /** The connection whose invalidations are redirected to the link. */
   #tracker: Link | undefined;
-  /** What the setting was, if it has been changed. */
-  #formerSetting: string | undefined;
   #info: Fields = new Map();
   #unheardLooks = 0;
   /** The last three looks, the newest first. The event of a change may come a look before or after the one that counts it. */
@@ -107,31 +107,35 @@ export class EventFeed {
   /** Ends the feed, and puts the setting back. */
   async close(): Promise<void> {
     this.#hangUp();
-    if (this.#formerSetting === undefined) return;
+    if (this.formerSetting === undefined) return;
     const link = await Link.open(this.#node.address, this.#node.access, 0);
-    await link.call('CONFIG', 'SET', setting, this.#formerSetting).finally(() => link.close());
+    await link.call('CONFIG', 'SET', setting, this.formerSetting).finally(() => link.close());
   }
 
   async #subscribe(): Promise<void> {
     const [side, node, enablesEvents, onChange] = [this.#side, this.#node, this.#enablesEvents, this.#onChange];
     const classes = this.#classes = await this.#setting();
     const areOn = classes !== undefined && /A/.test(classes) && /[KE]/.test(classes);
-    if (!areOn && enablesEvents) {
-      if (classes === undefined) throw new CommandError(`${side.name} does not allow CONFIG, so --enable-events cannot work: leave it out`);
-      await side.call(node, 0, 'CONFIG', 'SET', setting, `${classes}AE`);
-      this.#formerSetting = classes;
-      this.#classes = await this.#setting();
-    }
     await side.retrying(async () => {
       this.#hangUp();
       const link = this.#link = await Link.open(node.address, node.access, 0);
-      if (!areOn && !enablesEvents && await this.#track(link, onChange)) return;
+      // Tracking comes before a change of the setting, since it ends with the connection even if the import is killed.
+      if (!areOn && await this.#track(link, onChange)) return;
+      if (!areOn && enablesEvents) await this.#enableEvents(classes);
       if (!areOn && !enablesEvents && classes !== undefined) {
         throw new CommandError(`${side.name} allows neither PSYNC nor CLIENT TRACKING, and its keyspace events are off: add --enable-events, or set ${setting} to AE`);
       }
       this.isUnsure = classes === undefined;
       await this.#listen(link, classes === undefined ? '*' : areOn && !classes.includes('E') ? 'space' : 'event', onChange);
     });
+  }
+
+  async #enableEvents(classes: string | undefined): Promise<void> {
+    const side = this.#side;
+    if (classes === undefined) throw new CommandError(`${side.name} does not allow CONFIG, so --enable-events cannot work: leave it out`);
+    await side.call(this.#node, 0, 'CONFIG', 'SET', setting, `${classes}AE`);
+    this.formerSetting = classes;
+    this.#classes = await this.#setting();
   }
 
   /** Subscribes anew if the setting is no longer what it was. Resolves with whether it may have been another meanwhile. */

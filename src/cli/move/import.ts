@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { formatCount, plural } from '../amounts.ts';
 import type { Terminal } from '../terminal.ts';
 import { CommandError } from '../usage.ts';
+import type { WriteCounts } from './client-writes.ts';
 import { CopyRun } from './copy-run.ts';
 import { type Copied, Definitions } from './definitions.ts';
 import { Following, roundMs } from './following.ts';
@@ -26,6 +27,7 @@ export class Import {
   readonly #copied: Copied = { libraries: new Map(), indexes: new Map() };
   /** The target's databases that hold keys of this import alone, and may be emptied for another run. */
   readonly #ownDatabases = new Set<number>();
+  readonly #writeCounts: WriteCounts = new Map();
   /** This rejects when the import is to end at once. */
   readonly #abort = Promise.withResolvers<never>();
   #isTouched = false;
@@ -83,7 +85,7 @@ export class Import {
       source, target, databases, progress, copied: this.#copied, replaces: request.existingKeys !== 'refuse', dictionaries: request.dictionaries,
       skipsUnsupported: request.skipsUnsupported,
     });
-    const run = new CopyRun({ request, source, target, databases, definitions, progress });
+    const run = new CopyRun({ request, source, target, databases, definitions, progress, writeCounts: this.#writeCounts });
     const work = async (): Promise<void> => {
       const startMs = performance.now();
       await this.#expectRoom(source, target, databases);
@@ -136,6 +138,7 @@ export class Import {
   async #empty(run: CopyRun, target: Side, databases: ReadonlyMap<number, number>): Promise<void> {
     const dbs = this.#request.existingKeys === 'merge' ? [] : [...new Set([...databases.values(), ...this.#ownDatabases])];
     if (dbs.some((db) => target.databases.has(db))) await run.checkSnapshots();
+    await run.checkClients();
     this.#isTouched = true;
     for (const db of dbs) {
       if (target.databases.has(db) || this.#ownDatabases.has(db)) for (const node of target.nodes) await target.call(node, db, 'FLUSHDB', 'ASYNC');

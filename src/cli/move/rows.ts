@@ -65,7 +65,9 @@ export const moveCommands: readonly Command[] = [
       }),
       flush: flag("empty the target's databases first, and replace function libraries of the same name"),
       scan: flag('do not use PSYNC'),
-      'enable-events': flag("set the source's notify-keyspace-events, if PSYNC is not used").with({ needs: 'follow' }),
+      'enable-events': flag("set the source's notify-keyspace-events, if nothing else tells of changes").with({
+        needs: 'follow',
+      }),
       dictionary: parsed('NAME', bytesOf, 'a dictionary of FT.DICTADD to copy without PSYNC').repeated(),
       'allow-eviction': flag('the target is a cache, and may evict keys. Otherwise that is a failure'),
       'skip-unsupported': flag("leave out refused indexes, and other modules' data outside keys"),

@@ -52,6 +52,11 @@ export class TargetWriter {
   onDoubt: ((db: number, words: readonly string[]) => void) | undefined;
   /** Called with a key that the target has kept, since its RESTORE had no REPLACE. */
   onBusyKey: ((key: string) => void) | undefined;
+  /** Called when some commands have been answered. Nothing more is written if it rejects. */
+  onAnswered: (() => Promise<void>) | undefined;
+  /** The commands that have been sent, and those of them that have been answered. */
+  sentCount = 0;
+  answeredCount = 0;
   readonly #target: Side;
   readonly #pace: Pace;
   readonly #lanes = new Map<Node, Lane[]>();
@@ -134,6 +139,7 @@ export class TargetWriter {
   /** Sends a value in pieces, which wait in a list under its key until RESTORE joins them. */
   async restoreLong(db: number, key: string, expiresAt: string, payload: LongPayload): Promise<void> {
     await this.drain();
+    this.sentCount++;
     await this.#target.use(this.#target.nodeOf(key), db, async (link) => {
       await link.call('UNLINK', key);
       const head = commandText(['RPUSH', key]).replace('*2', '*3');
@@ -145,6 +151,8 @@ export class TargetWriter {
       }
       await this.#expect(link, key, link.ask([['RESTORE', key, expiresAt, '', 'REPLACE', 'ABSTTL', 'JOIN']]));
     });
+    this.answeredCount++;
+    await this.onAnswered?.();
   }
 
   async #expect(link: Link, key: string, replies: Promise<Value[]>): Promise<void> {
@@ -171,6 +179,8 @@ export class TargetWriter {
     const { commands } = lane;
     if (commands.count === 0) return;
     const chunk = commands.take();
+    if (this.#failure !== undefined) return;
+    this.sentCount += chunk.count;
     this.#unansweredBytes += chunk.bytes.length;
     lane.unanswered.push(chunk);
     lane.carrier?.replies.push(watched(lane.carrier.link.send(chunk.bytes, chunk.count)));
@@ -204,6 +214,8 @@ export class TargetWriter {
     if (replies.some(isAmiss)) {
       await Promise.all(commandsIn(chunk).flatMap((words, at) => (isAmiss(replies[at]!) ? [this.#settle(lane.db, words, replies[at]!)] : [])));
     }
+    this.answeredCount += chunk.count;
+    await this.onAnswered?.();
     this.#unansweredBytes -= chunk.bytes.length;
     this.#change.resolve();
   }
