@@ -1,6 +1,6 @@
 /**
  * The slots to which clients that have disconnected still have writes to execute (door/clients/leftovers.ts). Doors
- * read it without a lock.
+ * read it without a lock. Such a client is running, or itself waits for a lock or for the running ones.
  */
 import { SLOT_COUNT } from '../base/crc16.ts';
 import type { Layout } from './layout.ts';
@@ -8,14 +8,21 @@ import type { Layout } from './layout.ts';
 /** Stands for the slots of a command whose keys are not known. */
 export const anySlot: number = SLOT_COUNT;
 
+export interface Leftover {
+  readonly slots: ReadonlySet<number>;
+  readonly isRunning: boolean;
+}
+
 export class LeftoverSlots {
   /** The number of such clients, and of those that have been removed so far. */
   readonly #counts: Int32Array;
-  readonly #bySlot: Int32Array;
+  readonly #running: Int32Array;
+  readonly #waiting: Int32Array;
 
   constructor(layout: Layout) {
     this.#counts = layout.words(2);
-    this.#bySlot = layout.words(SLOT_COUNT + 1);
+    this.#running = layout.words(SLOT_COUNT + 1);
+    this.#waiting = layout.words(SLOT_COUNT + 1);
   }
 
   get areSome(): boolean {
@@ -27,17 +34,22 @@ export class LeftoverSlots {
     return this.#counts[1]!;
   }
 
+  /** A client goes from waiting to running, so these are read in that order. */
   has(slot: number): boolean {
-    return this.#bySlot[slot] !== 0 || this.#bySlot[anySlot] !== 0;
+    return Atomics.load(this.#waiting, slot) + Atomics.load(this.#waiting, anySlot) > 0 || this.hasRunning(slot);
   }
 
-  add(slots: Iterable<number>): void {
-    for (const slot of slots) Atomics.add(this.#bySlot, slot, 1);
+  hasRunning(slot: number): boolean {
+    return this.#running[slot] !== 0 || this.#running[anySlot] !== 0;
+  }
+
+  add({ slots, isRunning }: Leftover): void {
+    for (const slot of slots) Atomics.add(isRunning ? this.#running : this.#waiting, slot, 1);
     Atomics.add(this.#counts, 0, 1);
   }
 
-  remove(slots: Iterable<number>): void {
-    for (const slot of slots) Atomics.sub(this.#bySlot, slot, 1);
+  remove({ slots, isRunning }: Leftover): void {
+    for (const slot of slots) Atomics.sub(isRunning ? this.#running : this.#waiting, slot, 1);
     Atomics.sub(this.#counts, 0, 1);
     Atomics.add(this.#counts, 1, 1);
   }

@@ -3,7 +3,8 @@
  *
  * Redis executes what it has read before it reads anything else. An application that gives up a connection and writes
  * again relies on that: the old write must not replace the new one. So other clients' writes to the same slots wait
- * (door/judge/write-order.ts), but only while the leftovers wait for nothing except the server's own work.
+ * (door/judge/write-order.ts), but only while the leftovers wait for nothing except the server's own work, for a lock,
+ * or for other leftovers. An application may give up one connection after the other.
  */
 import { keySlot } from '../../base/crc16.ts';
 import { anySlot } from '../../channel/leftover-slots.ts';
@@ -55,17 +56,18 @@ export class Leftovers {
     // A queued command is ahead of later ones only once its batch has a place, which it has when it is answered.
     const isOver = !hasCommands && (closing || replies.isSettled || wait.leftoverSlots === undefined);
     if (isOver) this.#sessions.delete(session);
-    const holdsOthers = !isOver && wait.reason <= Wait.answer && !replies.isPaced;
-    if (holdsOthers && wait.leftoverSlots === undefined) {
-      wait.leftoverSlots = this.#slotsOf(session);
-      if (wait.leftoverSlots.size > 0) control.leftoverWrites.add(wait.leftoverSlots);
-    } else if (!holdsOthers && wait.leftoverSlots !== undefined) {
-      const slots = wait.leftoverSlots;
-      wait.leftoverSlots = undefined;
-      if (slots.size === 0) return;
-      control.leftoverWrites.remove(slots);
-      control.wakeDoors();
+    const { leftoverSlots: former, reason } = wait;
+    // A client that has only been woken may have to wait again.
+    const isRunning = reason !== Wait.locks && !(reason === Wait.turn && former?.isRunning === false);
+    const holdsOthers = !isOver && (reason <= Wait.answer || reason === Wait.locks) && !replies.isPaced;
+    if (holdsOthers ? former?.isRunning === isRunning : former === undefined) return;
+    wait.leftoverSlots = holdsOthers ? { slots: former?.slots ?? this.#slotsOf(session), isRunning } : undefined;
+    if (wait.leftoverSlots !== undefined && wait.leftoverSlots.slots.size > 0) {
+      control.leftoverWrites.add(wait.leftoverSlots);
     }
+    if (former === undefined || former.slots.size === 0) return;
+    control.leftoverWrites.remove(former);
+    control.wakeDoors();
   }
 
   #slotsOf(session: Session): Set<number> {

@@ -1,4 +1,5 @@
 /** What a client waits for. `Waiting` begins and ends it, and finds clients by it. */
+import type { Leftover } from '../../channel/leftover-slots.ts';
 import type { Request } from '../../protocol/request.ts';
 import type { KeyWait } from './key-wait.ts';
 import { Wait } from './wait.ts';
@@ -34,7 +35,7 @@ export class WaitState {
   /** Whether the client has stopped sending while it was kept waiting. It has probably gone, so no blocking command takes anything for it. */
   isAbandoned = false;
   /** The slots for which other clients' writes wait behind those of this one, which has disconnected (leftovers.ts). */
-  leftoverSlots: ReadonlySet<number> | undefined;
+  leftoverSlots: Leftover | undefined;
 
   /** Whether the client's command waits for others, which CLIENT LIST and INFO call blocked. */
   get isBlocked(): boolean {

@@ -36,6 +36,7 @@ export class WriteOrder {
   readonly #isSource = (slot: number): boolean => this.#moves.hasSource(slot);
   readonly #isTarget = (slot: number): boolean => this.#moves.hasTarget(slot);
   readonly #hasLeftovers = (slot: number): boolean => this.#leftovers.has(slot);
+  readonly #hasRunningLeftovers = (slot: number): boolean => this.#leftovers.hasRunning(slot);
 
   constructor(verdict: Verdict, { control, locks }: WriteOrderParts) {
     this.#verdict = verdict;
@@ -56,8 +57,10 @@ export class WriteOrder {
     if (who.isInternal || wait.isAlone || (flagsOfCall(request, this.#control.scripts) & mayWrite) === 0)
       return outcome;
     const verdict = this.#verdict;
-    const followsLeftovers = this.#leftovers.areSome && wait.leftoverSlots === undefined;
-    if (followsLeftovers && this.#mayChange(session, request, this.#hasLeftovers)) return verdict.wait(Wait.locks);
+    if (this.#leftovers.areSome && wait.leftoverSlots?.isRunning !== true) {
+      const isAhead = wait.leftoverSlots === undefined ? this.#hasLeftovers : this.#hasRunningLeftovers;
+      if (this.#mayChange(session, request, isAhead)) return verdict.wait(Wait.locks);
+    }
     const hasLockedTarget = this.#locks.held !== 0 && this.#locks.slots.some(this.#isTarget);
     if (!hasLockedTarget && !this.#hasSourceShard(outcome)) return outcome;
     if (!this.#mayChange(session, request, this.#isSource)) return outcome;

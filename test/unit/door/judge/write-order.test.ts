@@ -55,3 +55,20 @@ test.each(['end', 'disconnect'] as const)(
     expect(rig.control.leftoverWrites.areSome).toBe(false);
   },
 );
+
+test('a write also comes behind that of a connection which was closed while it waited for an older one', async () => {
+  const [first, second, last] = [rig.connect(), rig.connect('tcp', 1), rig.connect()];
+  first.send(`SORT ${a}`, `RPUSH ${b} first`);
+  await rig.settle();
+  first.disconnect();
+  await rig.settle();
+  second.send(`RPUSH ${b} second`);
+  await rig.settle();
+  second.disconnect();
+  await rig.settle();
+  last.send(`RPUSH ${b} last`, `LRANGE ${b} 0 -1`);
+  await finish();
+  await finish();
+  expect(last.received.match(/[a-z]+/g)).toEqual(['first', 'second', 'last']);
+  expect(rig.control.leftoverWrites.areSome).toBe(false);
+});
