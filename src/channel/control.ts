@@ -147,6 +147,8 @@ export const Setting = {
   clock: 56,
   /** 1 if a transaction that has the door to itself has made a key ready for which a client waits. */
   hasUnservedWaiters: 39,
+  /** 1 + the node's config epoch while no key has moved through its open slots; else 0 (key-migrations.ts). */
+  openSlotsAreUnused: 42,
   /** 1 while a transaction has the door to itself. Clients that wait for its keys are served when it is over. */
   loneTransaction: 37,
   /** The time by which the cluster bus has to have ticked again; 0 outside a cluster. Doors take up no command after it. */
@@ -227,7 +229,7 @@ export class Control {
   readonly leftoverSlots: Uint8Array;
   /** Holds 1 for each slot whose keys its shard is to delete (shard/slot-drop.ts). */
   readonly droppedSlots: Uint8Array;
-  /** Holds 1 for each slot in which a key or all writes are locked (door/key-locks.ts). */
+  /** Holds 1 for each slot to which no waiting client may write, since it is locked (door/key-locks.ts). */
   readonly lockedSlots: Uint8Array;
   /** Holds a SlotClaim for each slot. */
   readonly slotClaims: Uint8Array;

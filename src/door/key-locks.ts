@@ -51,7 +51,15 @@ export class KeyLocks {
     return this.#add({ names: [], slots });
   }
 
-  /** Puts these locks in the place of all. Shards serve no waiting client that writes to a locked slot. */
+  /**
+   * Has shards serve no waiting client that writes to these locked slots. The holder calls it before it reads, and once
+   * a command of its own has passed their shards: a push from before the lock still has to serve its waiting clients.
+   */
+  closeToWaiters(slots: readonly number[]): void {
+    for (const slot of slots) Atomics.store(this.#lockedSlots!, slot, 1);
+  }
+
+  /** Puts these locks in the place of all. */
   set(locks: readonly KeyLock[]): void {
     const names = locks.flatMap((lock) => lock.names);
     this.locks = locks;
@@ -61,7 +69,7 @@ export class KeyLocks {
     this.#slotsOfWrites = new Set(locks.flatMap(({ slots }) => slots));
     const slots = this.#slotsOfKeys.union(this.#slotsOfWrites);
     if (this.#lockedSlots !== undefined) {
-      for (const slot of [...this.slots, ...slots]) Atomics.store(this.#lockedSlots, slot, Number(slots.has(slot)));
+      for (const slot of this.slots) if (!slots.has(slot)) Atomics.store(this.#lockedSlots, slot, 0);
     }
     this.slots = [...slots];
   }

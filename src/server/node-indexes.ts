@@ -16,7 +16,10 @@ import type { QueryTask } from './threads/query-task.ts';
 import { startThread } from './threads/start-thread.ts';
 
 /** What is needed of the node. */
-type Surroundings = Pick<Host, 'clock' | 'cluster' | 'config' | 'door' | 'logger' | 'noteDefect' | 'pool' | 'workers'>;
+type Surroundings = Pick<
+  Host,
+  'clock' | 'cluster' | 'config' | 'door' | 'keyMigrations' | 'logger' | 'noteDefect' | 'pool' | 'workers'
+>;
 
 /** The longest that questions wait for shards to get to their indexers: while earlier questions are being answered, and after that. */
 const [drainMsMax, releaseMsMax] = [100, 3];

@@ -15,5 +15,6 @@ export async function settleWrites(door: Door, slots: readonly number[]): Promis
     release();
     throw error;
   }
+  door.locks.closeToWaiters(slots);
   return release;
 }

@@ -25,6 +25,10 @@ export interface KeyMigrations {
   /** Returns why the keys cannot be moved by this client with command `id`; '' if they can. */
   refusal(client: Client, id: number, keys: readonly Uint8Array[]): string;
   move(db: number, request: MigrateRequest): Promise<MigrateOutcome>;
+  /** Has to be called before a client's CLUSTER SETSLOT takes effect. */
+  beforeSetSlot(): void;
+  /** Whether a slot is open, and a key may have left or arrived with MIGRATE since the node last had no open slot. */
+  readonly mayHaveMovedKeys: boolean;
 }
 
 /** A migration of slots as either side knows it. */

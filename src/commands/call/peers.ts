@@ -23,8 +23,8 @@ export interface Peers {
   readonly primaries: readonly Primary[];
   /** Whether a slot has no owner, though `cluster-require-full-coverage` asks for one. */
   readonly lacksSlots: boolean;
-  /** Whether a slot moves to or from this node key by key. A query could then miss a key, or find it on both nodes. */
-  readonly hasOpenSlots: boolean;
+  /** Whether MIGRATE has begun to move an open slot to or from this node. A query could then miss or double a key. */
+  readonly hasMovingKeys: boolean;
   /**
    * Sends a command whose reply is a string. A character is a byte. Resolves with an error, in words for a client, if the node refuses the
    * command, cannot be reached, or does not answer within `timeoutMs`. With 0 it is waited for until the cluster suspects it.

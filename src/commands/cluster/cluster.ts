@@ -288,7 +288,10 @@ function setSlot(call: DoorCall, cluster: ClusterNode): void | Promise<void> {
   const activity = ['migrating', 'importing'].includes(call.latin1(FIRST + 1).toLowerCase()) ? call.server.migrations?.activityAt(slot) : undefined;
   if (activity !== undefined) return call.fail(activity === 'export' ? clusterErrors.slotExportInProgress : clusterErrors.slotImportInProgress);
   const args = argumentsOf(call);
-  const change = (): string | undefined => cluster.setSlot(args);
+  const change = (): string | undefined => {
+    call.server.keyMigrations.beforeSetSlot();
+    return cluster.setSlot(args);
+  };
   const isGivenAway = call.latin1(FIRST + 1).toLowerCase() === 'node' && cluster.state.owners.at(slot) === cluster.myself.id;
   if (cluster.term !== undefined) return committed(call, cluster.term, isGivenAway ? [slot] : [], change);
   return isGivenAway ? settled(call, [slot], change) : replicated(call, cluster, change);

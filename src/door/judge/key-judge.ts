@@ -298,6 +298,7 @@ export class KeyJudge {
     const input = SlotInput.clusterEnabled | keys | this.slotInput(session, flags, slot);
     const answer = decideSlot(input);
     this.#verdict.slotInput = input;
+    if ((flags & CommandFlag.asking) !== 0) this.#settings[Setting.openSlotsAreUnused] = 0;
     if (answer === SlotAnswer.serve) return Outcome.none;
     // While data is loaded, shards cannot tell yet which keys are here.
     if (answer === SlotAnswer.askShard) return this.#refusals.isLoading ? Outcome.none : Outcome.shardsDecide;

@@ -100,7 +100,7 @@ async function ask(server: Server, primary: Primary, query: readonly string[]): 
 
 async function ownPart({ indexes }: Server, words: readonly string[]): Promise<string> {
   const hasSlots = (): boolean =>
-    !indexes.peers.hasOpenSlots && slotsOf(indexes.peers.primaries.find(({ isSelf }) => isSelf)) === words.at(-1);
+    !indexes.peers.hasMovingKeys && slotsOf(indexes.peers.primaries.find(({ isSelf }) => isSelf)) === words.at(-1);
   const moved = JSON.stringify({ refusal: errors.slotsMoved });
   if (!hasSlots()) return moved;
   const part = await indexes.execute([words], Number(words.at(-2))).then(

@@ -11,7 +11,7 @@ import { connectToNode } from '../../socket/node-connection.ts';
 import { followView } from '../doors/forwarding.ts';
 import type { Host } from '../host.ts';
 
-type Surroundings = Pick<Host, 'clock' | 'cluster' | 'config' | 'logger'>;
+type Surroundings = Pick<Host, 'clock' | 'cluster' | 'config' | 'keyMigrations' | 'logger'>;
 
 export class NodePeers implements Peers {
   readonly #host: Surroundings;
@@ -44,9 +44,8 @@ export class NodePeers implements Peers {
     return covered < SLOT_COUNT && this.#host.config.values['cluster-require-full-coverage'];
   }
 
-  get hasOpenSlots(): boolean {
-    const state = this.#host.cluster?.state;
-    return state !== undefined && state.migratingTo.size + state.importingFrom.size > 0;
+  get hasMovingKeys(): boolean {
+    return this.#host.keyMigrations.mayHaveMovedKeys;
   }
 
   async call({ address }: Primary, words: readonly string[], timeoutMs: number, signal?: AbortSignal): ReturnType<Peers['call']> {

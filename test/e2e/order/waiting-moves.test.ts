@@ -114,4 +114,40 @@ describe.each([
     expect(await pushed).toEqual([1, 0]);
     expect(await replies).toEqual(['job']);
   });
+
+  test('nor is a job whose push waits for its shard when MIGRATE locks the target', async () => {
+    const { replies } = await block([['BRPOPLPUSH', jobs, active, 0]]);
+    const [busy, migrator, observer] = workers.slice(1) as [RespClient, RespClient, RespClient];
+    const target = createServer().listen(0, '127.0.0.1');
+    await once(target, 'listening');
+    const linked = once(target, 'connection') as Promise<[Socket]>;
+    /** The door has then read what other clients have sent before. */
+    const haveRead = async (): Promise<void> => {
+      for (let round = 0; round < 3; round++) await observer.call('PING');
+    };
+    await producer.call('RPUSH', active, 'old');
+    const script = busy.callRaw('EVAL', "while true do redis.call('EXISTS', KEYS[1]) end", 1, jobs);
+    await haveRead();
+    const pushed = producer.pipeline([
+      ['LPUSH', jobs, 'job'],
+      ['DEL', jobs],
+    ]);
+    await haveRead();
+    const migration = migrator.callRaw(
+      'MIGRATE',
+      '127.0.0.1',
+      (target.address() as AddressInfo).port,
+      active,
+      0,
+      600_000,
+    );
+    await haveRead();
+    await until('the script is killed', async () => (await observer.call('SCRIPT', 'KILL')) === 'OK');
+    const [link] = await linked;
+    target.close();
+    link.end('-ERR not here\r\n'.repeat(2));
+    await Promise.all([script, migration]);
+    expect(await pushed).toEqual([1, 0]);
+    expect(await replies).toEqual(['job']);
+  });
 });

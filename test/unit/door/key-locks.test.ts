@@ -17,6 +17,8 @@ test('a key is held until it is released, others of its slot are not', async () 
   const locks = new KeyLocks(control.lockedSlots, () => releases++);
   const release = await locks.lockKeys([bytes('{t}a'), bytes('{t}a'), bytes('\xff\0')]);
   expect([locks.held, holds(locks, '{t}a'), holds(locks, '{t}b'), holds(locks, '\xff\0', true)]).toEqual([1, true, false, true]);
+  expect(control.lockedSlots.includes(1)).toBe(false);
+  locks.closeToWaiters(locks.slots);
   expect(control.lockedSlots[keySlot(bytes('t'), 0, 1)]).toBe(1);
   release();
   expect([locks.held, holds(locks, '{t}a'), holds(locks, '\xff\0', true), releases]).toEqual([0, false, false, 1]);

@@ -54,5 +54,5 @@ export async function doPart<Result>(node: SearchNode, part: Part, work: (index:
 }
 
 export function checkSlots(node: SearchNode, { slots }: Part): void {
-  if (slotsOf(selfOf(node)) !== slots || node.indexes.peers.hasOpenSlots) throw new SearchError(slotsDiffer);
+  if (slotsOf(selfOf(node)) !== slots || node.indexes.peers.hasMovingKeys) throw new SearchError(slotsDiffer);
 }

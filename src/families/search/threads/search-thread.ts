@@ -11,7 +11,7 @@ import { Link, type PeersView, remote } from './link.ts';
 
 const links = new WeakMap<Indexes, Link>();
 
-const noPeers: PeersView = { primaries: [], lacksSlots: false, hasOpenSlots: false };
+const noPeers: PeersView = { primaries: [], lacksSlots: false, hasMovingKeys: false };
 const tellPeers = 'peers';
 remote(tellPeers, async ({ indexes }, view: PeersView) => void Object.assign(indexes.peers, view));
 
@@ -23,10 +23,10 @@ export function searchThreadOf(indexes: Indexes): Link {
   let told: PeersView = noPeers;
   // So the thread knows of every slot that has moved before an answer.
   link.headOfMessage = () => {
-    const { primaries, lacksSlots, hasOpenSlots } = indexes.peers;
-    const isTold = lacksSlots === told.lacksSlots && hasOpenSlots === told.hasOpenSlots &&
+    const { primaries, lacksSlots, hasMovingKeys } = indexes.peers;
+    const isTold = lacksSlots === told.lacksSlots && hasMovingKeys === told.hasMovingKeys &&
       primaries.length === told.primaries.length && primaries.every((primary, i) => primary === told.primaries[i]);
-    return isTold ? undefined : { id: 0, name: tellPeers, words: [told = { primaries, lacksSlots, hasOpenSlots }] };
+    return isTold ? undefined : { id: 0, name: tellPeers, words: [told = { primaries, lacksSlots, hasMovingKeys }] };
   };
   links.set(indexes, link);
   void indexes.runThread(port2).finally(async () => {

@@ -11,6 +11,7 @@
  */
 import { isDefect } from '../../../base/assert.ts';
 import { keySlot } from '../../../base/crc16.ts';
+import { Setting } from '../../../channel/control.ts';
 import { idQuestion, otherIdText, withholdsId } from '../../../protocol/node-identity.ts';
 import { HOLDS } from '../../../cluster/slot-table.ts';
 import type { MigrateOutcome, MigrateRequest } from '../../../commands/call/moves.ts';
@@ -26,7 +27,7 @@ import { addressOf, Target } from './target.ts';
 import { TargetPool } from './target-pool.ts';
 
 /** What is needed of the node. */
-type Surroundings = Pick<Host, 'config' | 'clock' | 'door' | 'cluster' | 'group' | 'replication'>;
+type Surroundings = Pick<Host, 'config' | 'clock' | 'door' | 'cluster' | 'group' | 'pool' | 'replication'>;
 
 interface DumpedKey {
   readonly key: Uint8Array;
@@ -74,8 +75,11 @@ export class KeyMigrations {
   }
 
   async move(db: number, request: MigrateRequest): Promise<MigrateOutcome> {
+    if (request.keys.length === 0) return { kind: 'no-key' };
     const client = new InternalClient(this.#server.door, { db, keepsErrors: true });
     try {
+      checked(await client.execute(encodeRequest('EXISTS', ...request.keys)));
+      this.#server.door.locks.closeToWaiters(request.keys.map((key) => keySlot(key, 0, key.length)));
       const dumped = await dump(client, request.keys);
       if (dumped.length === 0) return { kind: 'no-key' };
       // A primary that has been replaced must not overwrite what clients have since written at the target.
@@ -87,7 +91,10 @@ export class KeyMigrations {
       const { accepted, error } = attempt;
       // A replica that deleted keys by itself would differ from its primary, and yet count as in sync.
       if (sync.isOn && sync.primary === undefined) return { kind: 'failed', text: readOnlyReplica };
-      if (!request.copies && accepted.length > 0) checked(await client.execute(encodeRequest('DEL', ...accepted)));
+      if (!request.copies && accepted.length > 0) {
+        this.#server.pool.control.settings[Setting.openSlotsAreUnused] = 0;
+        checked(await client.execute(encodeRequest('DEL', ...accepted)));
+      }
       return error === '' ? { kind: 'moved' } : { kind: 'failed', text: error };
     } catch (error) {
       if (isDefect(error)) throw error;
@@ -95,6 +102,15 @@ export class KeyMigrations {
     } finally {
       client.close();
     }
+  }
+
+  beforeSetSlot(): void {
+    if (!this.#hasOpenSlots()) this.#server.pool.control.settings[Setting.openSlotsAreUnused] = this.#unusedMark();
+  }
+
+  /** A node that has restarted or was promoted with open slots cannot know, and has no mark for its epoch. */
+  get mayHaveMovedKeys(): boolean {
+    return this.#hasOpenSlots() && this.#server.pool.control.settings[Setting.openSlotsAreUnused] !== this.#unusedMark();
   }
 
   get cachedCount(): number {
@@ -109,6 +125,15 @@ export class KeyMigrations {
   stop(): void {
     this.#isStopped = true;
     for (const target of this.#busy) target.close();
+  }
+
+  #hasOpenSlots(): boolean {
+    const state = this.#server.cluster?.state;
+    return state !== undefined && state.migratingTo.size + state.importingFrom.size > 0;
+  }
+
+  #unusedMark(): number {
+    return 1 + Number(this.#server.cluster!.myself.configEpoch);
   }
 
   async #attempt(request: MigrateRequest, dumped: readonly DumpedKey[]): Promise<Attempt> {
