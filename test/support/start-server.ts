@@ -3,6 +3,7 @@
  * a suite can run against either. TEST_SUBJECT=redis-server puts redis-server in Tessera's place,
  * which shows that a suite agrees with the reference before it judges anybody.
  */
+import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { quickCommand, type LaunchCommand } from '../../src/testing/launch-command.ts';
 import { certificates } from './certificates.ts';
@@ -28,6 +29,8 @@ export interface StartOptions {
   readonly unixSocket?: boolean;
   /** True to have Tessera started as operators do, with the options for a server that runs for long. It takes half as much processor time again. */
   readonly asOperatorsDo?: boolean;
+  /** Starts the shipped bundle with the launcher's options of Node, and these behind them. */
+  readonly v8Options?: readonly string[];
   /** The root of another source tree, which has been built, to start its Tessera. */
   readonly checkout?: string | undefined;
   /** Data directory; a new temporary one when absent. */
@@ -107,7 +110,12 @@ export async function startFromFile(path: string, port: number, ...directives: r
 }
 
 /** While vitest runs, there is a bundle as new as the sources (build-program.ts). The launcher finds out what there is. */
-function tesseraCommand({ asOperatorsDo = process.env['VITEST'] === undefined, checkout = root }: StartOptions = {}) {
+function tesseraCommand({ asOperatorsDo = process.env['VITEST'] === undefined, checkout = root, v8Options }: StartOptions = {}) {
+  if (v8Options !== undefined) {
+    const usual = readFileSync(join(checkout, 'src/node-options.txt'), 'utf8').trim().split(' ');
+    const words = [...usual, ...v8Options, join(checkout, 'dist/src/main.js')];
+    return { program: process.execPath, words, environment: {} };
+  }
   if (asOperatorsDo) return { program: 'sh', words: [join(checkout, 'src/launch.sh')], environment: {} };
   const command = quickCommand(checkout);
   return { ...command, words: [...shortLifeOptions, ...command.words] };

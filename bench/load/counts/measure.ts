@@ -1,6 +1,6 @@
 /**
  * Counts the instructions that a warm server executes for a request, from one wait for events to the next. Unlike CPU
- * time, a count hardly depends on the host's speed or load. test/timing/counts.test.ts compares with counts.json.
+ * time, a count hardly depends on the host's speed or load.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -19,15 +19,10 @@ import { mixOf } from '../mix/load.ts';
 import { countedRequests } from './requests.ts';
 import { Tracer } from './tracer.ts';
 
-export interface Counts {
+interface Counts {
   /** `multiplexing_api` in INFO. Counts are comparable only with the same. */
   readonly socketDriver: string;
   readonly instructions: Readonly<Record<string, number>>;
-}
-
-/** The contents of counts.json. */
-export interface RecordedCounts extends Counts {
-  readonly node: string;
 }
 
 /** A peer compiles nothing, and gets a fifth of these. */
@@ -38,7 +33,7 @@ const sampleCount = 3;
 /** A peer may read the processor's own clock, which does not stop. That is also why its cron is paused. */
 const peerConfig = { hz: '1', 'slowlog-log-slower-than': '100000000' };
 /** Undoes what the tests set for their servers. */
-const asInProduction = { TESSERA_ASSERT_ALL: 'no', TESSERA_SKIP_REHEARSAL: 'no', TESSERA_HEAD_START: '' };
+export const asInProduction = { TESSERA_ASSERT_ALL: 'no', TESSERA_SKIP_REHEARSAL: 'no', TESSERA_HEAD_START: '' };
 
 /** `contestants` are Tessera, which is started once for each round, and then its peers. */
 export async function measureCounts(contestants: readonly Contestant[], effort: Effort, report: Report): Promise<void> {
@@ -55,7 +50,7 @@ export async function measureCounts(contestants: readonly Contestant[], effort: 
 }
 
 /** Starts a server, warms it up with the mix and all counted requests, and counts those that are named. */
-export async function countInstructions(contestant: Contestant, names: readonly string[], hurry = 1): Promise<Counts> {
+async function countInstructions(contestant: Contestant, names: readonly string[], hurry = 1): Promise<Counts> {
   const isTessera = contestant.kind === 'tessera';
   const tracer = new Tracer();
   const environment = { ...asInProduction, ...tracer.environment };
@@ -69,17 +64,26 @@ export async function countInstructions(contestant: Contestant, names: readonly 
       if (!isTessera) await client.call('DEBUG', 'PAUSE-CRON', 1);
       tracer.stopClock();
       await tracer.attach(await servingThread(server, client));
-      const instructions: Record<string, number> = {};
-      for (const name of names) {
-        const counts: number[] = [];
-        for (const sample of samplesOf(name)) counts.push(await tracer.count(() => client.pipelineRaw(sample)));
-        instructions[name] = median(counts);
-      }
-      return { socketDriver, instructions };
+      return { socketDriver, instructions: await countRequests(client, tracer, names) };
     });
   } finally {
     await server.kill();
   }
+}
+
+/** Returns the median of some samples of each request. The tracer has to be attached. */
+export async function countRequests(
+  client: RespClient,
+  tracer: Tracer,
+  names: readonly string[],
+): Promise<Record<string, number>> {
+  const instructions: Record<string, number> = {};
+  for (const name of names) {
+    const counts: number[] = [];
+    for (const sample of samplesOf(name)) counts.push(await tracer.count(() => client.pipelineRaw(sample)));
+    instructions[name] = median(counts);
+  }
+  return instructions;
 }
 
 function samplesOf(name: string): Exchange[] {
@@ -102,7 +106,7 @@ async function warmUp(server: Server, exchangeCount: number, hurry: number): Pro
  * Returns the thread that is scheduled most often during many requests of a client. With the clock stopped, these
  * also leave a door's RequestTimer at one sample in 64 requests or fewer, so that a median is none of its samples.
  */
-async function servingThread({ pid }: Server, client: RespClient): Promise<number> {
+export async function servingThread({ pid }: Server, client: RespClient): Promise<number> {
   const threads = readdirSync(`/proc/${pid}/task`);
   const timeSlices = (): number[] =>
     threads.map((thread) => Number(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'latin1').split(' ')[2]));
@@ -133,7 +137,4 @@ function reportCounts(contestants: readonly Contestant[], starts: readonly Count
     ],
   );
   report.remark('Not counted are the kernel, other threads, further wake-ups, and what a cache miss or a lock costs.');
-  const medians = Object.fromEntries(names.map((name) => [name, Math.round(median(countsOf(name)[0]!))]));
-  const record: RecordedCounts = { node: process.version, socketDriver, instructions: medians };
-  report.files.set('counts.json', `${JSON.stringify(record, undefined, 2)}\n`);
 }

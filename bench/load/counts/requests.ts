@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import { type Exchange, usualLoads } from '../../../src/benchmark/loads.ts';
 
-const limiterScript = usualLoads.find(({ name }) => name === 'limiter')!.fill()[0]![2] as string;
+export const limiterScript = usualLoads.find(({ name }) => name === 'limiter')!.fill()[0]![2] as string;
 const limiter = hash('sha1', limiterScript);
 
 /** The mix seldom deletes these keys. */

@@ -1,10 +1,10 @@
-// Counts the instructions of a thread on x86-64. tracer.ts builds this file twice, and both halves map $CLOCK_FILE.
+// Counts the instructions of a thread on x86-64. tracer.ts builds this file twice.
 //
 // As a program, `tracer THREAD` single-steps that thread until it ends. Whenever the thread is about to wait for
 // events, a line tells how many instructions it has executed since its last wait. `tracer` alone tries out ptrace.
 //
-// With -DPRELOADED it is a library for the server. Once the clock is stopped, time advances only by 1 ns for each
-// instruction, so that no request seems slow and no timer becomes due.
+// With -DPRELOADED it is a library for the server, which maps $CLOCK_FILE. Once the clock is stopped, time advances
+// by only 1 ns with each reading, so that no request seems slow and no timer becomes due.
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -22,16 +22,16 @@
 #include <time.h>
 #include <unistd.h>
 
+#ifdef PRELOADED
+
 // As in tracer.ts.
-static volatile struct { long is_stopped, wall_ns, uptime_ns, steps; } *shared;
+static volatile struct { long is_stopped, wall_ns, uptime_ns, passed_ns; } *shared;
 
 static void map_clock(void) {
   int file = open(getenv("CLOCK_FILE"), O_RDWR);
   shared = mmap(0, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
   close(file);
 }
-
-#ifdef PRELOADED
 
 // The tracer is the server's sibling, and Yama admits only ancestors unless the server names a process.
 __attribute__((constructor)) static void admit_tracer(void) { prctl(PR_SET_PTRACER, getppid(), 0, 0, 0); }
@@ -44,7 +44,8 @@ int clock_gettime(clockid_t id, struct timespec *time) {
   }
   int is_cpu_time = id < 0 || id == CLOCK_PROCESS_CPUTIME_ID || id == CLOCK_THREAD_CPUTIME_ID;
   if (!shared->is_stopped || is_cpu_time) return real(id, time);
-  long ns = (id == CLOCK_REALTIME || id == CLOCK_REALTIME_COARSE ? shared->wall_ns : shared->uptime_ns) + shared->steps;
+  long ns = (id == CLOCK_REALTIME || id == CLOCK_REALTIME_COARSE ? shared->wall_ns : shared->uptime_ns);
+  ns += ++shared->passed_ns;
   *time = (struct timespec){ns / 1000000000, ns % 1000000000};
   return 0;
 }
@@ -92,7 +93,6 @@ static void share_core(pid_t thread) {
 int main(int argc, char **argv) {
   if (argc < 2) return try_ptrace();
   pid_t thread = atoi(argv[1]);
-  map_clock();
   share_core(thread);
   if (ptrace(PTRACE_SEIZE, thread, 0, 0) || ptrace(PTRACE_INTERRUPT, thread, 0, 0)) return perror("ptrace"), 1;
   unsigned long count = 0, last_address = 0;
@@ -103,7 +103,6 @@ int main(int argc, char **argv) {
     if (registers.rip != last_address) {
       last_address = registers.rip;
       unsigned long code = ptrace(PTRACE_PEEKTEXT, thread, last_address, 0);
-      shared->steps++;
       count += !is_padding(code);
       if (is_wait(code, &registers)) {
         dprintf(STDOUT_FILENO, "%lu\n", count);

@@ -49,7 +49,6 @@ export class Tracer {
     const counts = openSync(this.#countsFile, 'w');
     const { pid } = spawn(compile(this.#dir, 'tracer'), [String(thread)], {
       stdio: ['ignore', counts, 'inherit'],
-      env: { CLOCK_FILE: this.#clockFile },
     });
     closeSync(counts);
     this.#thread = thread;
