@@ -22,6 +22,8 @@ export function footprintFiles(page: string): Map<string, string> {
   const figures = {
     'mean growth': round(meanOf(sets.map(({ growth }) => ({ ratio: growth })))),
     'mean total': round(meanOf(sets.map(({ total }) => ({ ratio: total })))),
+    'least total': round(Math.min(...sets.map(({ total }) => total))),
+    'most total': round(Math.max(...sets.map(({ total }) => total))),
   };
   const sorted = sets.toSorted((one, other) => one.growth - other.growth);
   return new Map([

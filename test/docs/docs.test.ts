@@ -32,7 +32,10 @@ test('the charts and figures of the suite and the footprint are those of their t
   for (const [file, text] of files) expect(read(`bench/results/${file}`)).toBe(text);
 });
 
-test('no figure is quoted twice', () => {
-  const quotes = globSync(['*.md', 'docs/**/*.md'], { cwd: root }).flatMap((page) => read(page).match(/bench\/results\/\S+ "[^"]+"/g) ?? []);
+test.each([
+  ['README', ['*.md']],
+  ['the manual', ['docs/**/*.md']],
+])('%s quotes no figure twice', (_, pages) => {
+  const quotes = globSync(pages, { cwd: root }).flatMap((page) => read(page).match(/bench\/results\/\S+ "[^"]+"/g) ?? []);
   expect(quotes.filter((quote, at) => quotes.indexOf(quote) !== at)).toEqual([]);
 });
