@@ -184,6 +184,7 @@ describe.runIf(hasRedis())('with redis-cli', () => {
     await reader.follow(certificates!);
     await reader.follow(start!);
     const first = await served();
+    await reader.run(/^openssl .*server\.crt$/m.exec(certificates!.text)![0]);
     await reader.follow(renew!);
     expect(await served()).not.toBe(first);
     await reader.follow(user!);

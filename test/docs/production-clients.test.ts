@@ -116,7 +116,7 @@ describe.runIf(hasTlsTools && has('haproxy'))('through HAProxy', () => {
   });
 
   test.runIf(hasModule('redis'))("the page's redis-py finds the primary without a balancer", async () => {
-    const program = `password = open('app-password').read().strip()\n${page.python!.text}print(redis.get('greeting'))`;
+    const program = `password = open('app-password').read().strip()\n${page.python}print(redis.get('greeting'))`;
     reader.write('/etc/job.py', program);
     expect(await reader.run(`cd files; ${python} /etc/job.py`)).toContain('hello');
     await expectNoDenials();

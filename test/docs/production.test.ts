@@ -34,7 +34,7 @@ test.runIf(hasTlsTools && has('curl'))(
 
 async function useApplication(reader: Reader): Promise<void> {
   const [ca, password] = [await reader.run('cat files/ca.crt'), (await reader.run('cat files/app-password')).trim()];
-  const redis: Redis = await evaluate(`${reader.here(application!.text)} return redis;`, { Redis, ca, password });
+  const redis: Redis = await evaluate(`${reader.here(application)} return redis;`, { Redis, ca, password });
   try {
     expect(await redis.get('greeting')).toBe('hello');
     expect(await redis.set('order', 'paid')).toBe('OK');

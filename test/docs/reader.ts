@@ -84,7 +84,7 @@ export class Reader {
     const local = text.replaceAll('localhost', '127.0.0.1').replaceAll(hostName, (name) => hosts.get(name) ?? name)
       .replaceAll(/\b10\.0\.(\d+)\.(\d+)/g, (_, net: string, host: string) => `127.0.${net}.${Number(host) + 1}`)
       .replaceAll(/\b\d{4}\b/g, (port) => String(this.#ports.get(Number(port)) ?? port))
-      .replaceAll(/(?<=^|\s|file:\/\/)\/(?=(etc|var|tmp|backup)\/)/g, `${this.#dir}/`);
+      .replaceAll(/(?<=^|[\s=]|file:\/\/)\/(?=(etc|var|tmp|backup)\/)/g, `${this.#dir}/`);
     if (/\b(?!127\.)\d+\.\d+\.\d+\.\d+\b/.test(local) || local.search(hostName) >= 0) throw new Error(`an example names an address outside this host: ${text}`);
     if (local.includes('s3://') && !local.includes('archive-endpoint http://127.')) {
       throw new Error(`an example names a bucket outside this host: ${text}`);
