@@ -1,14 +1,11 @@
 /**
- * `node bench/suite.ts` makes the charts and the quotable figures of suite.md and footprint.md in bench/results from
- * their tables, and updates the pages that show them. The tables themselves are entered from runs that
- * their pages describe.
+ * `node bench/suite.ts` makes the chart and the quotable figures of bench/results/suite.md from its table, and updates
+ * the pages that show them. The table itself is entered from a run that its page describes.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { footprintFiles } from './support/footprint.ts';
 import { refreshDocs, resultOf, resultsDir } from './support/results.ts';
 import { suiteFiles } from './support/suite.ts';
 
-const files = [...suiteFiles(resultOf('suite')), ...footprintFiles(resultOf('footprint'))];
-for (const [file, text] of files) writeFileSync(join(resultsDir, file), text);
+for (const [file, text] of suiteFiles(resultOf('suite'))) writeFileSync(join(resultsDir, file), text);
 refreshDocs();

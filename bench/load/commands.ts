@@ -13,7 +13,7 @@ import { depth, dumpValues, type Load, prepareRound, type Round, sendAll } from 
 import { large, small } from '../../test/examples/values.ts';
 import type { Server } from '../../test/support/server.ts';
 import { type Contestant, withClient, withServer, withServers } from '../support/contestants.ts';
-import { type Report, round, times } from '../support/report.ts';
+import { geometricMean, type Report, round, times } from '../support/report.ts';
 import type { Effort } from '../support/workloads.ts';
 
 /** A round has so many calls at most, and fewer if they take longer than this. */
@@ -142,7 +142,7 @@ function show(results: readonly Result[], [tessera, redis]: readonly Contestant[
   report.table(headings, compared.slice(0, worstCount).map(cellsOf));
   for (const name of ['small', 'large']) {
     const ratios = compared.filter(({ size }) => size.name === name).map(ratioOf);
-    const mean = Math.exp(ratios.reduce((sum, ratio) => sum + Math.log(ratio), 0) / ratios.length);
+    const mean = geometricMean(ratios);
     const ahead = ratios.filter((ratio) => ratio < 1).length;
     report.remark(
       `On ${name} values the geometric mean of ${ratios.length} calls is ${times(mean)}, and ${ahead} are below 1.`,

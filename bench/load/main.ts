@@ -17,7 +17,7 @@
  * For `listeners`, --checkout names other built checkouts, with commas, which are measured beside this one.
  * For `commands`, --only is a regular expression for the calls, and --keys the number of elements of a large value.
  * So it is for `growth`, where --keys is the length of the shorter lists.
- * For `size`, --gb is about the size of the data set (1 unless given).
+ * For `size`, --gb is about the size of the data set (1 unless given). So it is for each set of `footprint` (400 MB).
  * For `fleet`, --nodes is the size of the large cluster (30 unless given), and `--only migration` skips the rest.
  */
 import { spawnSync } from 'node:child_process';
@@ -28,7 +28,7 @@ import { refreshDocs, resultsDir, saveResult } from '../support/results.ts';
 import { optionTable, partsOf, surveys } from './parts.ts';
 
 /** A part of the default run that takes this long has hung, and is ended so that the others get their time. */
-const hungAfterMs = 15 * 60_000;
+const hungAfterMs = 60 * 60_000;
 
 const { values } = toolOptions(import.meta.filename, { options: optionTable });
 const parts = partsOf(values);

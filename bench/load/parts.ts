@@ -10,6 +10,7 @@ import { measureCores } from './cores.ts';
 import { obstacleToCounting } from './counts/tracer.ts';
 import { measureFleet } from './fleet/measure.ts';
 import { measureMigration } from './fleet/migration.ts';
+import { measureFootprint } from './footprint/measure.ts';
 import { measureForwarding } from './forwarding.ts';
 import { measureGroup } from './group.ts';
 import { measureJson } from './json.ts';
@@ -159,6 +160,11 @@ export function partsOf(values: Values): Readonly<Record<string, (report: Report
       );
     },
     memory: (report) => measureMemory(withPeers(subject(1)), size(1_000_000, values.keys), effort(3), report),
+    footprint: async (report) => {
+      const setBytes = (values.gb === undefined ? 400 : 1024 * Number(values.gb)) * 2 ** 20;
+      const contestants = withPeers(tesseraFor(Number(values.cores ?? 16)));
+      await measureFootprint(contestants, setBytes / hurry, effort(1), report);
+    },
     snapshots: (report) => measureSnapshots(withPeers(subject(2)), size(3_000_000, values.keys), effort(3), report),
     cores: (report) => measureCores(withPeers(), effort(5), report),
     setups: (report) => measureSetups(withRedis(tessera(4, 2)), effort(3), report),

@@ -80,6 +80,10 @@ export function spread(values: readonly number[], show = round): string {
   return `${show(middle)} ±${percent((Math.max(...values) - Math.min(...values)) / 2 / middle)}`;
 }
 
+export function geometricMean(ratios: readonly number[]): number {
+  return Math.exp(ratios.reduce((sum, ratio) => sum + Math.log(ratio), 0) / ratios.length);
+}
+
 /** Returns a share as text, such as `97%` for `0.973`. */
 export function percent(share: number): string {
   return Number.isFinite(share) ? `${Math.round(share * 100)}%` : '-';

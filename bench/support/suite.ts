@@ -1,6 +1,6 @@
 /** Derives a chart and figures from the table of bench/results/suite.md, which has a row for each compared load. */
 import { colourOf, label, margin, picture, width } from '../../src/benchmark/chart.ts';
-import { round } from './report.ts';
+import { geometricMean, round } from './report.ts';
 
 interface Load {
   /** Tessera's CPU time as a multiple of Redis's. */
@@ -25,7 +25,7 @@ export function suiteFiles(page: string): Map<string, string> {
   ]);
 }
 
-export function withFigures(page: string, figures: Readonly<Record<string, string | number>>): string {
+function withFigures(page: string, figures: Readonly<Record<string, string | number>>): string {
   const lines = Object.entries(figures).map(([name, text]) => `${name} = ${text}\n`);
   return `${page.split(figuresStart)[0]}${figuresStart}${lines.join('')}-->\n`;
 }
@@ -52,8 +52,8 @@ function figuresOf(sorted: readonly Load[]): Record<string, string | number> {
   };
 }
 
-export function meanOf(loads: readonly Pick<Load, 'ratio'>[]): number {
-  return Math.exp(loads.reduce((sum, { ratio }) => sum + Math.log(ratio), 0) / loads.length);
+function meanOf(loads: readonly Load[]): number {
+  return geometricMean(loads.map(({ ratio }) => ratio));
 }
 
 /** Sorts the commands by the mean of the loads that have no other command, the fastest first. */

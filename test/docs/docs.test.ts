@@ -2,7 +2,6 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { footprintFiles } from '../../bench/support/footprint.ts';
 import { resultOf, stalePages } from '../../bench/support/results.ts';
 import { suiteFiles } from '../../bench/support/suite.ts';
 import { brokenLinks } from './broken-links.ts';
@@ -27,9 +26,8 @@ test('the figures and charts that pages quote are those of bench/results', () =>
   expect(globSync(['*.md', 'docs/**/*.md'], { cwd: root }).filter((page) => read(page).includes('[?]('))).toEqual([]);
 });
 
-test('the charts and figures of the suite and the footprint are those of their tables (node bench/suite.ts)', () => {
-  const files = [...suiteFiles(resultOf('suite')), ...footprintFiles(resultOf('footprint'))];
-  for (const [file, text] of files) expect(read(`bench/results/${file}`)).toBe(text);
+test('the chart and figures of the suite are those of its table (node bench/suite.ts)', () => {
+  for (const [file, text] of suiteFiles(resultOf('suite'))) expect(read(`bench/results/${file}`)).toBe(text);
 });
 
 test.each([

@@ -12,7 +12,7 @@ import type { RespClient } from '../../../test/support/resp-client.ts';
 import type { Server } from '../../../test/support/server.ts';
 import { type Contestant, withClient } from '../../support/contestants.ts';
 import { info } from '../../support/info.ts';
-import { grouped, type Report, round, spread, times } from '../../support/report.ts';
+import { geometricMean, grouped, type Report, round, spread, times } from '../../support/report.ts';
 import type { Effort } from '../../support/workloads.ts';
 import { send } from '../applications/measure.ts';
 import { mixOf } from '../mix/load.ts';
@@ -123,7 +123,7 @@ function reportCounts(contestants: readonly Contestant[], starts: readonly Count
   const ratioCells = (row: string, some: readonly string[]): string[] =>
     contestants.slice(1).map(({ kind }, i) => {
       const ratios = some.map(countsOf).map(([ours, ...theirs]) => median(ours!) / median(theirs[i]!));
-      const mean = ratios.reduce((product, ratio) => product * ratio) ** (1 / ratios.length);
+      const mean = geometricMean(ratios);
       report.figure(`${row}, ${kind}`, round(mean));
       return times(mean);
     });
