@@ -161,7 +161,7 @@ async function bundle({ rolldown }: typeof import('rolldown')): Promise<void> {
     // errors.
     minify: { compress: false, mangle: { keepNames: true }, codegen: { removeWhitespace: true, asciiOnly: true } },
   });
-  requireEdits('the bundle', ['commit', 'late libraries', 'builtins', 'imports', 'exports']);
+  requireEdits('the bundle', ['commit', 'late libraries', 'builtins', 'imports', 'classes', 'exports']);
   await bundleLibrary(rolldown);
   await bundleQuickPrograms(rolldown);
   const chunks = output.filter((part) => part.type === 'chunk');

@@ -59,21 +59,30 @@ export function takeBuiltins(code: string): string {
 }
 
 /**
- * Gives all that a file imports or exports a constant of its own. V8 compiles the value of a constant into the code,
- * but loads and checks an imported or exported name at each use. No module may assign to what it exports. Lines stay
- * where they are, for the source maps.
+ * Makes constants of a file's imports, functions and classes. V8 compiles the value of a constant into the code, but
+ * loads and checks any other name of a module at each use. In a block it also takes a name for constant that is never
+ * assigned, so all between the imports and the exports becomes a block. No module may assign to what it exports. Lines
+ * stay where they are, for the source maps.
  */
 export function bindAsConstants(code: string): string {
-  const withImports = edit('imports', code, /^import \{ (.*) \} (from ".*";)$/gm, (_, list, from) => {
+  const bodyEnd = code.search(/^export \{ \S.* \};$/m);
+  // Such a file only starts a program.
+  if (bodyEnd < 0) return code;
+  const lastImport = [...code.matchAll(/^import .*";$/gm)].at(-1);
+  const bodyStart = lastImport === undefined ? 0 : lastImport.index + lastImport[0].length;
+  let [imported, exported] = ['', ''];
+  const head = edit('imports', code.slice(0, bodyStart), /^import \{ (.*) \} (from ".*";)$/gm, (_, list, from) => {
     const pairs = pairsOf(list);
-    const constants = pairs.map(([, name]) => `${name} = ${name}$in`);
-    return `import { ${pairs.map(([outer, name]) => `${outer} as ${name}$in`)} } ${from} const ${constants};`;
+    imported += `const ${pairs.map(([, name]) => `${name} = ${name}$in`)};`;
+    return `import { ${pairs.map(([outer, name]) => `${outer} as ${name}$in`)} } ${from}`;
   });
-  return edit('exports', withImports, /^export \{ (\S.*) \};$/gm, (_, list) => {
+  const body = edit('classes', code.slice(bodyStart, bodyEnd), /^var (?=[\w$]+ = class )/gm, () => 'const ');
+  const tail = edit('exports', code.slice(bodyEnd), /^export \{ (\S.*) \};$/gm, (_, list) => {
     const pairs = pairsOf(list);
-    const constants = pairs.map(([name, outer]) => `${outer}$out = ${name}`);
-    return `const ${constants}; export { ${pairs.map(([, outer]) => `${outer}$out as ${outer}`)} };`;
+    exported = `var ${pairs.map(([name, outer]) => `${outer}$out = ${name}`)};`;
+    return `export { ${pairs.map(([, outer]) => `${outer}$out as ${outer}`)} };`;
   });
+  return `${head}{${imported}${body}${exported}}${tail}`;
 }
 
 /** Returns the two names of each item in a list such as `a as b, c`. */
