@@ -17,9 +17,8 @@ import { WholeEffects } from '../effects/whole-effects.ts';
 import type { ResultUse } from '../lua/call-forms.ts';
 import { countCopied, countSteps, look } from '../lua/countdown.ts';
 import type { LuaValue } from '../lua/value.ts';
-import { growBuffer } from '../protocol/buffer-sink.ts';
 import { quotedText } from '../protocol/quoted-text.ts';
-import type { ReplySink, ReplyWriter } from '../protocol/reply-writer.ts';
+import type { ReplyWriter } from '../protocol/reply-writer.ts';
 import * as errors from '../protocol/script-errors.ts';
 import { CallRefusal } from './call-refusal.ts';
 import { CallerRights } from './caller-rights.ts';
@@ -58,7 +57,6 @@ export interface SuspendedCommands {
 /** A command counts as so many turns of a loop. */
 const stepsOfCommand = 40;
 const fullDatabase = (call: Call): number => call.host.fullDatabase();
-const replySink: ReplySink = { makeRoom: growBuffer };
 
 export class CommandCaller {
   readonly journal = new ScriptJournal();
@@ -257,10 +255,10 @@ export class CommandCaller {
 
   /** What the script has written leaves as one. */
   end(run: ScriptRun): void {
+    this.#replies.end(this.#call.reply);
     if (run.hasWritten) this.#call.effects = this.#whole.end(this.#call.effects);
     this.journal.begin(false);
     this.#made.release();
-    this.#replies.end();
   }
 
   #executeInShard(flags: number, run: ScriptRun): void {
@@ -305,13 +303,8 @@ export class CommandCaller {
   #answer(run: ScriptRun, isInShard: boolean): void {
     const call = this.#call;
     const { reply } = call;
-    const { bytes, knownView, pos, end, sink, resp } = reply;
     const start = this.journal.isRecording ? this.#replies.length : 0;
-    reply.bytes = this.#replies.bytes;
-    reply.pos = start;
-    reply.end = reply.bytes.length;
-    reply.sink = replySink;
-    reply.resp = run.resp;
+    this.#replies.divert(reply, start, run.resp);
     try {
       if (isInShard) call.executeMade(this.#request);
       else executeLocally(call, this.#request, this.#clock);
@@ -319,12 +312,6 @@ export class CommandCaller {
     } catch (thrown) {
       this.fatal = thrown;
       throw thrown;
-    } finally {
-      reply.use(bytes, knownView);
-      reply.pos = pos;
-      reply.end = end;
-      reply.sink = sink;
-      reply.resp = resp;
     }
     if (run.isMonitored) this.#show();
     this.journal.record(this.#fingerprint, start);

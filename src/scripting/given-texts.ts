@@ -19,14 +19,14 @@ export class GivenTexts {
   #texts: string[] = [];
   #readIn: number[] = [];
   #calls = 0;
-  #isLarge = false;
+  /** The arguments of this call whose texts are too long to keep. */
+  readonly #long: number[] = [];
 
   /** Has to be called before a script reads anything, and `end` when it is over. */
   begin(call: Call, keyCount: number): void {
     this.#call = call;
     this.#keyCount = keyCount;
     this.#calls++;
-    this.#isLarge = call.argc > keptMax;
     while (this.#texts.length < call.argc) {
       this.#texts.push('');
       this.#readIn.push(0);
@@ -34,7 +34,8 @@ export class GivenTexts {
   }
 
   end(): void {
-    if (!this.#isLarge) return;
+    while (this.#long.length > 0) this.#texts[this.#long.pop()!] = '';
+    if (this.#texts.length <= keptMax) return;
     this.#texts = [];
     this.#readIn = [];
   }
@@ -68,8 +69,10 @@ export class GivenTexts {
     if (this.#readIn[i] === this.#calls) return known;
     this.#readIn[i] = this.#calls;
     const call = this.#call!;
-    const [bytes, offset, length] = [call.bytes, call.offset(i), call.length(i)];
-    if (length > keptMax) this.#isLarge = true;
+    const { bytes } = call;
+    const offset = call.offset(i);
+    const length = call.length(i);
+    if (length > keptMax) this.#long.push(i);
     else if (known.length === length && isTextOf(known, bytes, offset)) return known;
     return (this.#texts[i] = textOfBytes(bytes, offset, length));
   }

@@ -90,8 +90,13 @@ export class ReplyReader {
   #array(length: number): LuaValue {
     if (length < 0) return false;
     const values: LuaValue[] = [];
-    for (let i = 0; i < length; i++) values.push(this.#value());
-    return LuaTable.grownFrom(values);
+    let hasNil = false;
+    for (let i = 0; i < length; i++) {
+      const value = this.#value();
+      hasNil ||= value === undefined;
+      values.push(value);
+    }
+    return hasNil ? LuaTable.grownFrom(values) : LuaTable.grown(values);
   }
 
   #pairs(count: number, valueOf: () => LuaValue): LuaTable {

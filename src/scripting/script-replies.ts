@@ -2,7 +2,8 @@
 import { scriptReplyKeptBytes } from '../base/capacities.ts';
 import type { ResultUse } from '../lua/call-forms.ts';
 import type { LuaValue } from '../lua/value.ts';
-import type { ReplyWriter } from '../protocol/reply-writer.ts';
+import { growBuffer } from '../protocol/buffer-sink.ts';
+import type { ReplySink, ReplyWriter } from '../protocol/reply-writer.ts';
 import { passedReply } from './passed-reply.ts';
 import { ReplyReader } from './reply-reader.ts';
 
@@ -13,6 +14,8 @@ const PLUS = 0x2b;
 /** The most bytes of an integer reply that is passed on: a sign and 15 digits between a colon and a line end. */
 const passedIntegerBytes = 19;
 const firstBytes = 16 * 1024;
+const replySink: ReplySink = { makeRoom: growBuffer };
+const noBytes = new Uint8Array(0);
 
 export class ScriptReplies {
   bytes: Uint8Array = new Uint8Array(firstBytes);
@@ -20,9 +23,45 @@ export class ScriptReplies {
   length = 0;
   #start = 0;
   #reader = new ReplyReader();
+  /** True from a script's first command until its end. The fields below say where the writer was before. */
+  #isDiverted = false;
+  #clientBytes: Uint8Array = noBytes;
+  #clientView: DataView | undefined;
+  #clientPos = 0;
+  #clientEnd = 0;
+  #clientSink: ReplySink = replySink;
+  #clientResp: 2 | 3 = 2;
 
-  /** Has to be called when a script is over. */
-  end(): void {
+  /** Has the writer put the next reply here, from `start` on. Nothing else writes replies until the script is over. */
+  divert(reply: ReplyWriter, start: number, resp: 2 | 3): void {
+    if (!this.#isDiverted) {
+      this.#clientBytes = reply.bytes;
+      this.#clientView = reply.knownView;
+      this.#clientPos = reply.pos;
+      this.#clientEnd = reply.end;
+      this.#clientSink = reply.sink;
+      this.#clientResp = reply.resp;
+      this.#isDiverted = true;
+      reply.sink = replySink;
+    }
+    reply.bytes = this.bytes;
+    reply.pos = start;
+    reply.end = this.bytes.length;
+    reply.resp = resp;
+  }
+
+  /** Has to be called when a script is over. It gives the writer back to the client. */
+  end(reply: ReplyWriter): void {
+    if (this.#isDiverted) {
+      this.#isDiverted = false;
+      reply.use(this.#clientBytes, this.#clientView);
+      reply.pos = this.#clientPos;
+      reply.end = this.#clientEnd;
+      reply.sink = this.#clientSink;
+      reply.resp = this.#clientResp;
+      this.#clientBytes = noBytes;
+      this.#clientView = undefined;
+    }
     if (this.bytes.length <= scriptReplyKeptBytes) return;
     this.bytes = new Uint8Array(firstBytes);
     // The reader still points into the large buffer.

@@ -15,9 +15,10 @@ import { readyLines } from '../keyspace/waits.ts';
 import type { Request } from '../protocol/request.ts';
 import type { Accounting } from './accounting.ts';
 import type { SuspendedMarks } from './held-marks.ts';
+import { ShardFlag } from './shard-flags.ts';
 import type { ShardParts } from './shard-parts.ts';
 import type { Shard } from './shard.ts';
-import { hasQuickValues, plainArgcOf, WorkBound } from './work-bound.ts';
+import { hasQuickValues, mayReadOtherKeysOf, plainArgcOf, WorkBound } from './work-bound.ts';
 
 /** Plain data. */
 export interface SuspendedCall {
@@ -54,13 +55,17 @@ export class ScriptHandover implements Handover {
 
   admits(made: Request, slots: readonly number[]): boolean {
     const { call, keyspaces } = this.#shard;
-    let isQuick = slots.length > 0 && made.argc <= plainArgcOf[made.id]!;
-    for (let i = 0; isQuick && i < slots.length; i++) {
+    let arePlain = slots.length > 0 && mayReadOtherKeysOf[made.id] === 0;
+    for (let i = 0; arePlain && i < slots.length; i++) {
       const shard = slots[i]! % keyspaces.length;
-      isQuick = hasQuickValues(keyspaces[shard]!, call.db) && !this.#shard.isTapped(shard);
+      arePlain = hasQuickValues(keyspaces[shard]!, call.db) && !this.#shard.isTapped(shard);
     }
-    return isQuick || call.ofMade(made, this.#isWithinBound);
+    if (!arePlain) return call.ofMade(made, this.#isWithinBound);
+    return made.argc <= plainArgcOf[made.id]! || call.ofMade(made, this.#isWithinPlainBound);
   }
+
+  /** For a command whose shards have only small values in memory, and no snapshot. */
+  readonly #isWithinPlainBound = (call: Call): boolean => this.#bound.admits(call, 0, ShardFlag.isKnown);
 
   readonly #isWithinBound = (call: Call): boolean => this.#bound.admits(call, this.#shard.saveWork.of(call));
 

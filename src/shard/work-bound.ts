@@ -32,7 +32,7 @@ const argumentBytesShift = 6;
 const elementsPerUs = 32;
 const never = 0xffff;
 
-const mayReadOtherKeysOf = Uint8Array.from(rows, (row) => Number('readsOtherKeys' in row));
+export const mayReadOtherKeysOf: Uint8Array = Uint8Array.from(rows, (row) => Number('readsOtherKeys' in row));
 /** The bytes of a string that count as an element for each command. Bits are combined in wide steps. */
 const stringBytesOf = Uint8Array.from(rows, ({ acl }) => (acl.includes('bitmap') ? 64 : bytesPerElement));
 export const weighOf: readonly ShardCommand['weigh'][] = rows.map((row) => ('weigh' in row ? row.weigh : undefined));
