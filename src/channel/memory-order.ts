@@ -75,7 +75,8 @@ export class OrderedFloats {
   }
 
   set(index: number, value: number): void {
-    fence();
+    // On x64 a write passes no earlier read or write.
+    readFence();
     this.#f64[index * this.#stride] = value;
     fence();
   }

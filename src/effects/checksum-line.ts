@@ -6,6 +6,8 @@
  * The checksum is that of the `length` bytes before the line, its section. `unsynced` is there after a sync, and says that all of the
  * file but so many bytes before the line was on the disk by then. The checksum has eight hexadecimal digits, and the others are decimal.
  */
+import { writeLineEnd, writeNumber } from '../base/digit-words.ts';
+
 export const checksumPrefix = Buffer.from('#CRC:');
 export const checksumLineBytesMax = 48;
 /** The line of an empty section ties an increment to the next (persistence/increment-link.ts). */
@@ -14,7 +16,6 @@ export const linkLine = Buffer.from('#CRC:0:00000000\r\n');
 const colon = 0x3a;
 const carriageReturn = 0x0d;
 const lineFeed = 0x0a;
-const hexDigits = Buffer.from('0123456789abcdef');
 
 /** One object is filled again for each line, so that nothing is allocated. */
 export class ChecksumLine {
@@ -23,24 +24,21 @@ export class ChecksumLine {
   crc = 0;
   /** -1 if the line does not tell. */
   unsyncedBytes = -1;
-  readonly bytes = new Uint8Array(checksumLineBytesMax);
+  /** It begins with the prefix, and has room for what digit-words.ts overwrites. */
+  readonly bytes = Uint8Array.from({ length: checksumLineBytesMax + 8 }, (_, i) => checksumPrefix[i] ?? 0);
+  readonly view = new DataView(this.bytes.buffer);
   #at = 0;
 
-  /** Writes the line into the end of `bytes`, and returns where it begins. */
+  /** Writes the line into `bytes`, and returns its length. */
   print(): number {
-    const { bytes, crc } = this;
-    this.#at = bytes.length;
-    bytes[--this.#at] = lineFeed;
-    bytes[--this.#at] = carriageReturn;
-    if (this.unsyncedBytes >= 0) {
-      this.#printDecimal(this.unsyncedBytes);
-      bytes[--this.#at] = colon;
-    }
-    for (let shift = 0; shift < 32; shift += 4) bytes[--this.#at] = hexDigits[(crc >> shift) & 15]!;
-    bytes[--this.#at] = colon;
-    this.#printDecimal(this.sectionBytes);
-    for (let i = checksumPrefix.length - 1; i >= 0; i--) bytes[--this.#at] = checksumPrefix[i]!;
-    return this.#at;
+    const { view, crc } = this;
+    const at = writeNumber(view, checksumPrefix.length, this.sectionBytes);
+    view.setUint8(at, colon);
+    view.setInt32(at + 1, hexDigitsOf(crc >>> 16), true);
+    view.setInt32(at + 5, hexDigitsOf(crc & 0xffff), true);
+    if (this.unsyncedBytes < 0) return writeLineEnd(view, at + 9);
+    view.setUint8(at + 9, colon);
+    return writeLineEnd(view, writeNumber(view, at + 10, this.unsyncedBytes));
   }
 
   /** Reads a line whose prefix is at `start`. Returns its length, or 0 if it is malformed. */
@@ -59,14 +57,6 @@ export class ChecksumLine {
     return source[this.#at] === carriageReturn && source[this.#at + 1] === lineFeed ? this.#at + 2 - start : 0;
   }
 
-  #printDecimal(n: number): void {
-    let rest = n;
-    do {
-      this.bytes[--this.#at] = 0x30 + (rest % 10);
-      rest = Math.floor(rest / 10);
-    } while (rest > 0);
-  }
-
   /** Returns -1 if there is no digit. */
   #parseDecimal(source: Uint8Array): number {
     const start = this.#at;
@@ -74,6 +64,13 @@ export class ChecksumLine {
     while (source[this.#at]! >= 0x30 && source[this.#at]! <= 0x39) n = n * 10 + (source[this.#at++]! - 0x30);
     return this.#at === start ? -1 : n;
   }
+}
+
+/** Returns the four hexadecimal digits of 16 bits, the first in the lowest byte. */
+function hexDigitsOf(n: number): number {
+  const values = (n >> 12) | (n & 0xf00) | ((n & 0xf0) << 12) | ((n & 0xf) << 24);
+  const areLetters = ((values + 0x06060606) >> 4) & 0x01010101;
+  return values + 0x30303030 + areLetters * (0x61 - 0x3a);
 }
 
 /** Returns -1 for a byte that is no digit. */

@@ -1,37 +1,11 @@
 /**
  * One shard's effect log: a ring of bytes in shared memory that holds exactly what goes into the
  * shard's AOF file (RESP commands and annotation lines). There are no records. In a log with checksums, all that is
- * published at once ends with a checksum line (checksum-line.ts).
- *
- *   int32 word   0  head: written, perhaps not yet published     1  limit: head may not pass it
- *                2  database of the last SELECT, -1 = none       3  1 while effects are wanted
- *                4  1 while the writer waits for room
- *                5  file switches asked for                      6  position of the last one
- *                7  generation and                               8  sequence number of the file
- *                   to write from there on; sequence 0 = none
- *                9  the number of open taps                     10  1 once something was lost
- *               11  the stream for replicas that is open, 0 = none
- *               12  the second that was told last, -1 = this log tells none
- *               13  shift: position p is at `((p & mask) + shift) & mask` in the ring, with mask = capacityBytes - 1
- *               14  the transaction in hand (TransactionState)   15  1 if link lines stand around the last switch
- *               16  written: published for the file            17  1 if the log has checksums
- *               18  CRC-32 of what is published behind the last checksum line
- *               19  `durable` as a line has last told it       20  float64: the number of bytes in that CRC-32
- *               32  consumed: in the file, room reusable        33  durable: fsynced
- *               34  file switches done                          35  the file's descriptor
- *               36  float64: where in the file `consumed` is  38  requests to write the file (file-output.ts)
- *               56  two float64 (log-progress.ts)              64… the ring
- *
- * Positions count bytes and wrap as int32: compare those in the ring as `(a - b) | 0`. Everything the writer
- * knows is in the words, because whichever thread holds the shard's lock writes into this log.
- * Words 0..21 belong to whoever writes effects, 33..35 to the log thread,
- * 32 and 36 to whoever keeps the files (file-keeper.ts).
+ * published at once ends with a checksum line (checksum-line.ts). log-words.ts has the words before the ring.
  *
  * Before each batch the writer has the ring begin anew if all of it is consumed (`startOver`). So only as much of the ring takes
  * memory as was ever in flight, and that stays in the processors' caches. Readers ask `placeOf` where a position is. They
  * read nothing before `consumed`, which only they move, so the answer holds until they have moved it past all that is written.
- *
- * A tap has such logs as well (tap.ts): the words from 40 to 55 are its own.
  */
 import { crc32 } from 'node:zlib';
 import { assert } from '../base/assert.ts';
@@ -39,55 +13,20 @@ import { copyBytes } from '../base/copy-bytes.ts';
 import { firstCount } from '../base/head-start.ts';
 import { shrinkRing } from '../base/system-memory.ts';
 import { Sleep, sleep } from '../base/sleep.ts';
+import { copyFew, copyWords } from '../base/word-copier.ts';
+import { readAfterAtomic } from '../channel/memory-order.ts';
 import { ChecksumLine, checksumLineBytesMax, linkLine } from './checksum-line.ts';
 import { FileOutput } from './file-output.ts';
 import { LogControl } from './log-control.ts';
 import { LogProgress } from './log-progress.ts';
+import { headerBytes, LogWord, TransactionState } from './log-words.ts';
 
-export const LogWord = {
-  head: 0,
-  limit: 1,
-  selectedDb: 2,
-  enabled: 3,
-  waiting: 4,
-  switchesWanted: 5,
-  switchPosition: 6,
-  fileGeneration: 7,
-  fileSequence: 8,
-  tapCount: 9,
-  lost: 10,
-  stream: 11,
-  second: 12,
-  shift: 13,
-  transaction: 14,
-  isSwitchLinked: 15,
-  written: 16,
-  hasChecksums: 17,
-  sectionCrc: 18,
-  toldDurable: 19,
-  sectionBytes: 20,
-  consumed: 32,
-  durable: 33,
-  switchesDone: 34,
-  file: 35,
-  fileEnd: 36,
-  writeRequests: 38,
-  progress: 56,
-} as const;
+export { headerBytes, LogWord, TransactionState };
 
-const positionWords = (['head', 'switchPosition', 'written', 'toldDurable', 'consumed', 'durable'] as const)
-  .map((name) => LogWord[name]);
+const positionWords = (['head', 'switchPosition', 'written', 'toldDurable', 'consumed', 'durable'] as const).map(
+  (name) => LogWord[name],
+);
 
-export const TransactionState = {
-  none: 0,
-  /** MULTI is due before the next effect. */
-  due: 1,
-  open: 2,
-  /** It is open, and goes on with the next transaction that begins. */
-  suspended: 3,
-} as const;
-
-export const headerBytes = 256;
 const maxCapacityBytes = 2 ** 30;
 const checksumLine = new ChecksumLine();
 
@@ -123,6 +62,7 @@ export class EffectLog {
   readonly #sectionBytes: Float64Array;
   /** The ring's bytes alone. */
   readonly ring: Uint8Array;
+  readonly view: DataView;
   readonly capacityBytes: number = 0;
   /** Called in place of waiting when the ring is full. The thread that reads a log sets this for what it writes itself, and so do tests without one. */
   onFull: (() => void) | undefined;
@@ -168,6 +108,7 @@ export class EffectLog {
     this.#fileEnd = new Float64Array(buffer, LogWord.fileEnd * 4, 1);
     this.#sectionBytes = new Float64Array(buffer, LogWord.sectionBytes * 4, 1);
     this.ring = new Uint8Array(buffer, headerBytes);
+    this.view = new DataView(buffer, headerBytes);
     this.capacityBytes = this.ring.length;
     const lengths = new Float64Array(buffer, LogWord.progress * 4, 2);
     this.progress = new LogProgress(lengths, this.words.subarray(LogWord.consumed), this.capacityBytes, control);
@@ -188,22 +129,22 @@ export class EffectLog {
     return { ring: this.#buffer, control: this.control.buffer };
   }
 
-  /** The position behind all effects so far. A door publishes those of its direct commands only at the end of its turn. */
+  /** The position behind all effects so far. Those of running work are not published yet. */
   get head(): number {
     return Atomics.load(this.words, LogWord.head);
   }
 
   get written(): number {
-    return Atomics.load(this.words, LogWord.written);
+    return readAfterAtomic(this.words, LogWord.written);
   }
 
   get consumed(): number {
-    return Atomics.load(this.words, LogWord.consumed);
+    return readAfterAtomic(this.words, LogWord.consumed);
   }
 
   /** It may be gigabytes behind, so only `progress` can compare it with other positions. */
   get durable(): number {
-    return Atomics.load(this.words, LogWord.durable);
+    return readAfterAtomic(this.words, LogWord.durable);
   }
 
   /** Whether something is missing for good. As it also writes the word, no earlier read can slip behind it. */
@@ -253,7 +194,8 @@ export class EffectLog {
   /** The first half of `switchFile`. `save` has to follow, which needs no lock. */
   announceSwitch(generation: number, sequence: number): void {
     const words = this.words;
-    while (Atomics.load(words, LogWord.switchesDone) !== words[LogWord.switchesWanted]) this.#waitFor(LogWord.switchesDone);
+    while (Atomics.load(words, LogWord.switchesDone) !== words[LogWord.switchesWanted])
+      this.#waitFor(LogWord.switchesDone);
     this.announce();
     const isSameLog = words[LogWord.enabled] === 1 && sequence !== 0 && generation === words[LogWord.fileGeneration];
     const isLinked = isSameLog && words[LogWord.hasChecksums] === 1 && !this.progress.isDurable(this.written);
@@ -285,7 +227,8 @@ export class EffectLog {
   /** Whether more than so many bytes can be written without waiting. */
   hasRoom(bytes: number): boolean {
     const { words } = this;
-    if (((words[LogWord.limit]! - words[LogWord.head]!) | 0) <= bytes) words[LogWord.limit] = (this.consumed + this.capacityBytes) | 0;
+    if (((words[LogWord.limit]! - words[LogWord.head]!) | 0) <= bytes)
+      words[LogWord.limit] = (this.consumed + this.capacityBytes) | 0;
     return ((words[LogWord.limit]! - words[LogWord.head]!) | 0) > bytes;
   }
 
@@ -294,7 +237,8 @@ export class EffectLog {
     const { words, capacityBytes } = this;
     const mask = capacityBytes - 1;
     const head = words[LogWord.head]!;
-    if (words[LogWord.written] === head && this.consumed === head) words[LogWord.shift] = (capacityBytes - (head & mask)) & mask;
+    if (words[LogWord.written] === head && this.consumed === head)
+      words[LogWord.shift] = (capacityBytes - (head & mask)) & mask;
   }
 
   /** Gives the pages that a burst has used back to the system, if everything is consumed. */
@@ -317,6 +261,27 @@ export class EffectLog {
     if (words[LogWord.hasChecksums] === 0) Atomics.store(words, LogWord.written, words[LogWord.head]!);
     else if (this.missingArguments === 0) this.#endSection();
     else this.#announceMidway();
+  }
+
+  /** Returns where in the ring so many bytes can be written in one piece, and without waiting; -1 if nowhere. */
+  placeFor(byteCount: number): number {
+    const head = this.words[LogWord.head]!;
+    const at = this.placeOf(head);
+    return ((this.words[LogWord.limit]! - head) | 0) >= byteCount && at + byteCount <= this.capacityBytes ? at : -1;
+  }
+
+  /** Adds the bytes that were written at such a place. */
+  advance(byteCount: number): void {
+    this.words[LogWord.head] = (this.words[LogWord.head]! + byteCount) | 0;
+  }
+
+  /** Writes the first bytes of a view. */
+  appendWords(source: DataView, length: number): void {
+    const at = this.placeFor(length);
+    if (at < 0) return this.append(new Uint8Array(source.buffer, source.byteOffset, length), 0, length);
+    if (length < 8) copyFew(this.view, at, source, 0, length);
+    else copyWords(this.view, at, source, 0, length);
+    return this.advance(length);
   }
 
   /** Writes bytes that may reach beyond the end of the ring, or not fit into it at once. */
@@ -395,8 +360,7 @@ export class EffectLog {
     checksumLine.crc = words[LogWord.sectionCrc]!;
     const isTold = durable === words[LogWord.toldDurable];
     checksumLine.unsyncedBytes = isTold ? -1 : progress.lengthAt(words[LogWord.head]!) - progress.durableLength;
-    const start = checksumLine.print();
-    this.append(checksumLine.bytes, start, checksumLineBytesMax - start);
+    this.appendWords(checksumLine.view, checksumLine.print());
     words[LogWord.toldDurable] = durable;
     words[LogWord.sectionCrc] = this.#sectionBytes[0] = 0;
     Atomics.store(words, LogWord.written, words[LogWord.head]!);
@@ -435,7 +399,10 @@ export class EffectLog {
     for (let position = words[LogWord.written]!; position !== head;) {
       const at = this.placeOf(position);
       const length = Math.min((head - position) | 0, this.capacityBytes - at);
-      words[LogWord.sectionCrc] = crc32(new Uint8Array(this.#buffer, headerBytes + at, length), words[LogWord.sectionCrc]! >>> 0);
+      words[LogWord.sectionCrc] = crc32(
+        new Uint8Array(this.#buffer, headerBytes + at, length),
+        words[LogWord.sectionCrc]! >>> 0,
+      );
       this.#sectionBytes[0]! += length;
       position = (position + length) | 0;
     }
@@ -467,7 +434,7 @@ export class EffectLog {
 
   /** True when all that was written before the last switch is in its file, and synced unless the switch is linked. */
   get isSwitched(): boolean {
-    return Atomics.load(this.words, LogWord.switchesDone) === Atomics.load(this.words, LogWord.switchesWanted);
+    return readAfterAtomic(this.words, LogWord.switchesDone) === readAfterAtomic(this.words, LogWord.switchesWanted);
   }
 
   setSwitched(): void {
@@ -489,7 +456,7 @@ export class EffectLog {
   }
 
   #wakeWriter(word: number): void {
-    if (Atomics.load(this.words, LogWord.waiting) === 1) Atomics.notify(this.words, word);
+    if (readAfterAtomic(this.words, LogWord.waiting) === 1) Atomics.notify(this.words, word);
   }
 }
 

@@ -8,9 +8,11 @@
  */
 import { assert } from '../base/assert.ts';
 import { copyBytes } from '../base/copy-bytes.ts';
-import { WordCopier } from '../base/word-copier.ts';
+import { integerLength } from '../base/decimal.ts';
+import { storeArgument } from '../base/store-bytes.ts';
 import type { Sequence } from '../channel/sequence.ts';
 import type { UnsavedSlots } from '../channel/unsaved-slots.ts';
+import { writeLineEnd, writeNumber, writeNumberLine } from '../base/digit-words.ts';
 import type { ChangedKey } from './changed-key.ts';
 import { LogWord, TransactionState } from './effect-log.ts';
 import type { EffectLog } from './effect-log.ts';
@@ -20,34 +22,28 @@ import type { LogControl } from './log-control.ts';
 
 export { noEffects, type Effects } from './effects.ts';
 
-const carriageReturn = 0x0d;
-const lineFeed = 0x0a;
 const dollar = 0x24;
 const colon = 0x3a;
 /** The most bytes that surround an argument: `$`, ten digits and two line ends. */
 const maxFrameBytes = 15;
 
-const multi = Buffer.from('*1\r\n$5\r\nMULTI\r\n');
-const exec = Buffer.from('*1\r\n$4\r\nEXEC\r\n');
+const multi = wordsOf('*1\r\n$5\r\nMULTI\r\n');
+const exec = wordsOf('*1\r\n$4\r\nEXEC\r\n');
 const crlf = Buffer.from('\r\n');
-const batchBegin = Buffer.from('#B:');
-const batchEnd = Buffer.from('#E\r\n');
+/** `#B:` and `#E\r\n` as little-endian words. */
+const [batchBegin, batchBeginBytes] = [0x3a4223, 3];
+const batchEnd = 0x0a0d4523;
 const hexDigits = Buffer.from('0123456789abcdef');
-/** A batch's first line is put together here, from its end. redis-server and redis-check-aof read no longer line. */
-const batchLine = new Uint8Array(1023);
+/** Short lines are put together here. redis-server and redis-check-aof read no longer annotation. */
+const line = new Uint8Array(1023);
+const lineView = new DataView(line.buffer);
 
 export class EffectWriter implements Effects {
   readonly log: EffectLog;
   readonly #words: Int32Array;
   readonly #control: LogControl;
   readonly #unsavedSlots: UnsavedSlots | undefined;
-  readonly #ring: Uint8Array;
-  readonly #mask: number = 0;
-  readonly #scratch = new Uint8Array(32);
-  readonly #copier = new WordCopier();
-  #name = '';
-  #argc = -1;
-  #prefix: Uint8Array = crlf;
+  readonly #ring: { readonly u8: Uint8Array; readonly view: DataView };
   #isInLoneBatch = false;
 
   /** `unsavedSlots` is given if clients' changes go through this writer into the AOF. */
@@ -56,8 +52,7 @@ export class EffectWriter implements Effects {
     this.#unsavedSlots = unsavedSlots;
     this.#words = log.words;
     this.#control = log.control;
-    this.#ring = log.ring;
-    this.#mask = log.capacityBytes - 1;
+    this.#ring = { u8: log.ring, view: log.view };
   }
 
   get enabled(): boolean {
@@ -110,54 +105,28 @@ export class EffectWriter implements Effects {
     this.#prepare(db);
     this.log.effectStart = this.position;
     this.log.missingArguments = argc;
-    if (name !== this.#name || argc !== this.#argc) {
-      this.#prefix = commandPrefix(name, argc);
-      this.#name = name;
-      this.#argc = argc;
-    }
-    this.#put(this.#prefix, 0, this.#prefix.length);
+    const prefix = commandPrefix(name, argc);
+    this.log.appendWords(prefix, prefix.byteLength);
   }
 
   bytes(source: Uint8Array, offset: number, length: number): void {
-    const words = this.#words;
-    if (words[LogWord.enabled] === 0) return;
-    this.log.missingArguments--;
-    const head = words[LogWord.head]!;
-    const at = ((head & this.#mask) + words[LogWord.shift]!) & this.#mask;
-    const most = length + maxFrameBytes;
-    if (((words[LogWord.limit]! - head) | 0) < most || at + most > this.#mask + 1) {
-      this.#bytesInPieces(source, offset, length);
-      return;
-    }
-    const ring = this.#ring;
-    let to = at;
-    ring[to++] = dollar;
-    to += digitCount(length);
-    writeDigits(ring, to, length);
-    ring[to++] = carriageReturn;
-    ring[to++] = lineFeed;
-    this.#copier.copy(ring, to, source, offset, length);
-    to += length;
-    ring[to++] = carriageReturn;
-    ring[to++] = lineFeed;
-    words[LogWord.head] = (head + to - at) | 0;
+    const { log } = this;
+    if (this.#words[LogWord.enabled] === 0) return;
+    log.missingArguments--;
+    const at = log.placeFor(length + maxFrameBytes);
+    if (at < 0) return this.#bytesInPieces(source, offset, length);
+    const to = writeNumberLine(log.view, at, dollar, length);
+    storeArgument(this.#ring, to, source, offset, length);
+    return log.advance(writeLineEnd(log.view, to + length) - at);
   }
 
   integer(n: number): void {
     if (this.#words[LogWord.enabled] === 0) return;
     assert(Number.isSafeInteger(n), 'an integer effect argument is exact');
     this.log.missingArguments--;
-    const scratch = this.#scratch;
-    scratch[30] = carriageReturn;
-    scratch[31] = lineFeed;
-    let start = writeDigits(scratch, 30, Math.abs(n));
-    if (n < 0) scratch[--start] = 0x2d;
-    const digits = 30 - start;
-    scratch[--start] = lineFeed;
-    scratch[--start] = carriageReturn;
-    start = writeDigits(scratch, start, digits) - 1;
-    scratch[start] = dollar;
-    this.#put(scratch, start, 32 - start);
+    this.#putLine(
+      writeLineEnd(lineView, writeNumber(lineView, writeNumberLine(lineView, 0, dollar, integerLength(n)), n)),
+    );
   }
 
   text(s: string): void {
@@ -182,7 +151,7 @@ export class EffectWriter implements Effects {
     if (this.#isInLoneBatch || this.#words[LogWord.transaction] === TransactionState.suspended) return;
     const isOpen = this.#words[LogWord.transaction] === TransactionState.open;
     this.#words[LogWord.transaction] = TransactionState.none;
-    if (isOpen) this.#put(exec, 0, exec.length);
+    if (isOpen) this.log.appendWords(exec, exec.byteLength);
   }
 
   /** Whether a transaction has begun, in whichever thread, and not ended. */
@@ -223,24 +192,23 @@ export class EffectWriter implements Effects {
   endBatch(): void {
     const isLone = this.#isInLoneBatch;
     this.#isInLoneBatch = false;
-    if (isLone) this.endTransaction();
-    else if (this.#words[LogWord.enabled] !== 0) this.#put(batchEnd, 0, batchEnd.length);
+    if (isLone) return this.endTransaction();
+    lineView.setInt32(0, batchEnd, true);
+    if (this.#words[LogWord.enabled] !== 0) this.#putLine(4);
   }
 
   /** The number for `shards` has as many digits as shard `highest` needs. */
   #putBatchLine(id: number, shards: readonly number[], highest: number): void {
-    let at = batchLine.length;
-    batchLine[--at] = lineFeed;
-    batchLine[--at] = carriageReturn;
+    lineView.setInt32(0, batchBegin, true);
+    const colonAt = writeNumber(lineView, batchBeginBytes, id);
+    const lastAt = colonAt + 1 + (highest >> 2);
+    line[colonAt] = colon;
     for (let i = 0, digit = 0; digit <= highest >> 2; digit++) {
       let bits = 0;
       while (i < shards.length && shards[i]! >> 2 <= digit) bits |= 1 << (shards[i++]! & 3);
-      batchLine[--at] = hexDigits[bits]!;
+      line[lastAt - digit] = hexDigits[bits]!;
     }
-    batchLine[--at] = colon;
-    at = writeDigits(batchLine, at, id) - batchBegin.length;
-    copyBytes(batchLine, at, batchBegin, 0, batchBegin.length);
-    this.#put(batchLine, at, batchLine.length - at);
+    this.#putLine(writeLineEnd(lineView, lastAt + 1));
   }
 
   /** Writes what has to come before an effect in database `db`. */
@@ -254,26 +222,26 @@ export class EffectWriter implements Effects {
   #tellSecond(): void {
     const words = this.#words;
     const { second } = this.#control;
-    if (words[LogWord.second] === second || words[LogWord.second] === -1 || words[LogWord.transaction] === TransactionState.open) return;
+    if (
+      words[LogWord.second] === second ||
+      words[LogWord.second] === -1 ||
+      words[LogWord.transaction] === TransactionState.open
+    )
+      return;
     words[LogWord.second] = second;
-    const line = Buffer.from(`#TS:${second >>> 0}\r\n`, 'latin1');
-    this.#put(line, 0, line.length);
+    const timestamp = Buffer.from(`#TS:${second >>> 0}\r\n`, 'latin1');
+    this.#put(timestamp, 0, timestamp.length);
   }
 
   #bytesInPieces(source: Uint8Array, offset: number, length: number): void {
-    const scratch = this.#scratch;
-    scratch[30] = carriageReturn;
-    scratch[31] = lineFeed;
-    const start = writeDigits(scratch, 30, length) - 1;
-    scratch[start] = dollar;
-    this.#put(scratch, start, 32 - start);
+    this.#putLine(writeNumberLine(lineView, 0, dollar, length));
     this.#put(source, offset, length);
     this.#put(crlf, 0, 2);
   }
 
   #openTransaction(): void {
     this.#words[LogWord.transaction] = TransactionState.open;
-    this.#put(multi, 0, multi.length);
+    this.log.appendWords(multi, multi.byteLength);
   }
 
   #select(db: number): void {
@@ -282,24 +250,24 @@ export class EffectWriter implements Effects {
     this.#put(select, 0, select.length);
   }
 
+  #putLine(length: number): void {
+    this.log.appendWords(lineView, length);
+  }
+
   #put(source: Uint8Array, offset: number, length: number): void {
-    const words = this.#words;
-    const head = words[LogWord.head]!;
-    const at = ((head & this.#mask) + words[LogWord.shift]!) & this.#mask;
-    if (((words[LogWord.limit]! - head) | 0) < length || at + length > this.#mask + 1) {
-      this.log.append(source, offset, length);
-      return;
-    }
-    copyBytes(this.#ring, at, source, offset, length);
-    words[LogWord.head] = (head + length) | 0;
+    const { log } = this;
+    const at = log.placeFor(length);
+    if (at < 0) return log.append(source, offset, length);
+    copyBytes(log.ring, at, source, offset, length);
+    return log.advance(length);
   }
 }
 
-const prefixes = new Map<string, Uint8Array[]>();
+const prefixes = new Map<string, DataView[]>();
 const selects: Uint8Array[] = [];
 
 /** `*<argc + 1>` and the name as a bulk string, kept for ever: names are constants. */
-export function commandPrefix(name: string, argc: number): Uint8Array {
+function commandPrefix(name: string, argc: number): DataView {
   let byCount = prefixes.get(name);
   if (byCount === undefined) {
     byCount = [];
@@ -307,7 +275,7 @@ export function commandPrefix(name: string, argc: number): Uint8Array {
   }
   const known = byCount[argc];
   if (known !== undefined) return known;
-  const prefix = Buffer.from(`*${argc + 1}\r\n$${name.length}\r\n${name}\r\n`, 'latin1');
+  const prefix = wordsOf(`*${argc + 1}\r\n$${name.length}\r\n${name}\r\n`);
   if (argc < maxKeptCount) byCount[argc] = prefix;
   return prefix;
 }
@@ -325,33 +293,7 @@ export function selectCommand(db: number): Uint8Array {
   return select;
 }
 
-/** Digits of an int32 >= 0 in decimal. */
-function digitCount(n: number): number {
-  if (n < 10) return 1;
-  if (n < 100) return 2;
-  let count = 3;
-  for (let rest = (n / 1000) | 0; rest > 0; rest = (rest / 10) | 0) count++;
-  return count;
-}
-
-/** Writes `n` >= 0 in decimal so that it ends before `end`; returns where it starts. */
-function writeDigits(target: Uint8Array, end: number, n: number): number {
-  let at = end;
-  let rest = n;
-  // The division is a float's beyond int32, so digits are split off four at a time until the rest is an int32.
-  while (rest > 0x7fff_ffff) {
-    const quotient = Math.floor(rest / 10_000);
-    let low = (rest - quotient * 10_000) | 0;
-    for (let i = 0; i < 4; i++) {
-      target[--at] = 0x30 + (low % 10);
-      low = (low / 10) | 0;
-    }
-    rest = quotient;
-  }
-  let high = rest | 0;
-  do {
-    target[--at] = 0x30 + (high % 10);
-    high = (high / 10) | 0;
-  } while (high > 0);
-  return at;
+function wordsOf(text: string): DataView {
+  const { buffer, byteOffset, length } = Buffer.from(text, 'latin1');
+  return new DataView(buffer, byteOffset, length);
 }

@@ -8,6 +8,7 @@
  * Writers are counted on several cache lines, by the descriptors of their files, so that shards do not write to the same one.
  */
 import { Sleep, sleep } from '../base/sleep.ts';
+import { readAfterAtomic } from '../channel/memory-order.ts';
 
 const keeperWord = 0;
 const syncingWord = 1;
@@ -33,7 +34,7 @@ export class FileKeeper {
 
   /** Whether the executing threads write. */
   get isLent(): boolean {
-    return Atomics.load(this.#words, keeperWord) === executingThreads;
+    return readAfterAtomic(this.#words, keeperWord) === executingThreads;
   }
 
   /** Whether some file is being synced. */
@@ -46,7 +47,7 @@ export class FileKeeper {
   /** True if the thread may write to the logs it holds, until it calls `leave` with the same `file`. */
   enter(file: number): boolean {
     for (;;) {
-      const keeper = Atomics.load(this.#words, keeperWord);
+      const keeper = readAfterAtomic(this.#words, keeperWord);
       if (keeper === logThread) return false;
       if (keeper === changing) {
         sleep(Sleep.files, this.#words, keeperWord, changing);

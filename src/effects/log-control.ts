@@ -15,6 +15,7 @@
  *               27   1 while writes to the files are slow (write-timer.ts)
  *               32…  file-keeper.ts
  */
+import { readAfterAtomic } from '../channel/memory-order.ts';
 import { FileKeeper } from './file-keeper.ts';
 
 export const FsyncPolicy = { no: 0, everysec: 1, always: 2 } as const;
@@ -120,7 +121,7 @@ export class LogControl {
   }
 
   get policy(): FsyncPolicyName {
-    const policy = Atomics.load(this.#words, policyWord);
+    const policy = readAfterAtomic(this.#words, policyWord);
     return policy === FsyncPolicy.always ? 'always' : policy === FsyncPolicy.everysec ? 'everysec' : 'no';
   }
 

@@ -3,7 +3,7 @@
  * ring. But the disk may be gigabytes behind, and a reply may wait while gigabytes go by. So what outlasts the ring is
  * compared by lengths: the length at a position is that of the log up to there, and has the position as its low bits.
  */
-import { OrderedFloats } from '../channel/memory-order.ts';
+import { OrderedFloats, readAfterAtomic } from '../channel/memory-order.ts';
 import type { LogControl } from './log-control.ts';
 
 const [consumedAt, durableAt] = [0, 1];
@@ -46,7 +46,7 @@ export class LogProgress {
   }
 
   isConsumed(position: number): boolean {
-    const aheadBytes = (position - Atomics.load(this.#consumed, 0)) | 0;
+    const aheadBytes = (position - readAfterAtomic(this.#consumed, 0)) | 0;
     return aheadBytes <= 0 || aheadBytes > this.#capacityBytes;
   }
 

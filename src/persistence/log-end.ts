@@ -100,7 +100,7 @@ export function appendSyncedLine(files: Files, file: number, sectionBytes = 0, c
   const line = Object.assign(new ChecksumLine(), { sectionBytes, crc: crc | 0, unsyncedBytes: 0 });
   const end = files.sizeBytes(file);
   try {
-    writeFully(files, file, line.bytes.subarray(line.print()), end);
+    writeFully(files, file, line.bytes.subarray(0, line.print()), end);
   } catch (error) {
     files.truncate(file, end);
     throw error;

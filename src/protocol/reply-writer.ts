@@ -13,7 +13,7 @@ import { shrinkRing } from '../base/system-memory.ts';
 import { DOUBLE_TEXT_BYTES_MAX, writeDouble } from '../base/format-double.ts';
 import { copyFew, copyWords, WordCopier, WORDS_MOST_BYTES } from '../base/word-copier.ts';
 import { growBuffer } from './buffer-sink.ts';
-import { writeLineEnd, writeNumber, writeNumberLine } from './digit-words.ts';
+import { writeLineEnd, writeNumber, writeNumberLine } from '../base/digit-words.ts';
 
 export interface ReplySink {
   /**

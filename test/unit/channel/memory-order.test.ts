@@ -63,12 +63,12 @@ describe('ordered floats', () => {
     expect([read(), plain[9]]).toEqual([1, process.arch === 'x64' ? 1 : 2]);
   });
 
-  it('are written between two fences', () => {
+  it('are written before a fence, and behind one unless the processor is an x64', () => {
     plain.fill(0);
     const seen: number[] = [];
     atFences(() => seen.push(plain[17]!));
     floats.set(2, 7);
-    expect(seen).toEqual([0, 7]);
+    expect(seen).toEqual(process.arch === 'x64' ? [7] : [0, 7]);
   });
 });
 

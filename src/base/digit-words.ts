@@ -1,6 +1,6 @@
 /**
- * Prints numbers into replies four digits at a time. Each function returns the position behind what it has printed, and
- * may overwrite three bytes there.
+ * Prints numbers into replies and logs four digits at a time. Each function returns the position behind what it has
+ * printed, and may overwrite three bytes there.
  */
 const zeros = 0x30303030;
 const lineEnd = 0x0a0d;
