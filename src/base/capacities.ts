@@ -40,6 +40,8 @@ export const sharedBytesMax = 128 * 1024;
 export const privateBatchesMax = 8;
 /** The objects of each kind that are kept for later batches, beside those for two batches over all shards. */
 export const pooledBatchesMax = 64;
+/** The marks of clients' replies that are kept for later ones. */
+export const pooledMarksMax = 1024;
 /** Memory for the door's replies is kept up to this size. */
 export const keptLocalBytes = 256 * 1024;
 /** Small messages are copied into pieces of memory of this size. */

@@ -1,9 +1,9 @@
 /**
- * Hands what shards answer, and what they have others told, to the clients that it is for. Batches are gone through in the order of their
- * places. Within one, each client gets its replies as far as they have come, whatever the others still wait for.
+ * Hands clients the replies that may leave, and what shards have others told. Each mark is judged by itself. Batches are
+ * gone through in the order of their places. Within one, each client gets its replies as far as they have come.
  *
  * A listener is a client that gets push messages. All that it is sent, and each change of what it listens to, is an entry of one ordered list:
- * a message of a shard, the listener's replies from a batch, or a step of the door itself. Messages have the same order in all doors
+ * a message of a shard, the listener's replies from a hold or a batch, or a step of the door itself. Messages have the same order in all doors
  * (channel/position.ts). So a cache never sees a write before it has been told of an earlier one.
  */
 import { assert, assertsAll } from '../base/assert.ts';
@@ -11,7 +11,7 @@ import { slabBytes } from '../base/capacities.ts';
 import { freeBuffer } from '../base/spare-memory.ts';
 import { BlockedReply } from '../channel/blocked-reply.ts';
 import { NewsReader } from '../channel/news.ts';
-import { rankOfStep } from '../channel/position.ts';
+import { placeBehind, rankOfStep } from '../channel/position.ts';
 import { ReplyKind, Trait } from '../channel/records.ts';
 import { Horizon } from '../channel/sequence.ts';
 import { rejectQueuedRuns } from './busy-replies.ts';
@@ -21,6 +21,7 @@ import type { CommonParts } from './common-parts.ts';
 import type { RequestTimer } from './request-timer.ts';
 import { type Batch, Progress } from './shards/batch.ts';
 import { nobody } from './shards/part-replies.ts';
+import type { SessionMark } from './shards/reply-marks.ts';
 import { Verdict } from './shards/reply-verdict.ts';
 import type { ShardMessage } from './shards/reply-rings.ts';
 
@@ -45,7 +46,7 @@ export class Deliveries {
   readonly #news = new NewsReader();
   /** Messages wait for shards from this rank on. */
   #horizon = Infinity;
-  /** The place of the first batch whose replies have come and wait, and whether that or a later one waits for the files. */
+  /** The first place behind replies that have come and wait, and whether a batch waits for the files. */
   #heldPlace = Infinity;
   #isStopped = false;
   #isAtEntry = false;
@@ -57,12 +58,25 @@ export class Deliveries {
 
   /** Whether `deliverAll` has something to do. */
   get hasMore(): boolean {
-    const { links: { replies, batches: { queued }, gate }, control } = this.#parts;
-    if (replies.hasMore) return true;
+    const {
+      links: {
+        replies,
+        batches: { queued },
+        marks,
+        gate,
+      },
+      control,
+    } = this.#parts;
+    if (replies.hasMore || marks.hasOpen) return true;
     const { messages } = replies;
-    if (queued.length === 0 && messages.length === 0) return false;
-    this.#begin();
+    if (queued.length + marks.all.length + messages.length === 0) return false;
+    if (queued.length + messages.length > 0) this.#begin();
     if (control.rounds.isOn && messages.some(isUnstamped)) return true;
+    for (let i = 0; i < marks.all.length; i++) {
+      const mark = marks.all[i]!;
+      if (gate.isNewlyWhole(mark) || (mark.session !== undefined && this.#judgeMark(mark) && !mark.isRanked))
+        return true;
+    }
     for (let i = 0; i < queued.length; i++) {
       const batch = queued[i]!;
       if (gate.isNewlySaved(batch) || (batch.isDirty && mayLeave(this.#judge(batch)))) return true;
@@ -111,7 +125,10 @@ export class Deliveries {
 
   /** Adds a step to the list, unless nothing comes before it. */
   #putOff(step: () => void, behind: Behind): boolean {
-    const { links: { replies, door }, control } = this.#parts;
+    const {
+      links: { replies, door },
+      control,
+    } = this.#parts;
     const { sequence } = control;
     const rank = rankOfStep(behind === Behind.batches ? sequence.lastPlace : sequence.wholePlace());
     // This is asked before the rings are read, since the messages of a batch are there once it is whole.
@@ -150,14 +167,19 @@ export class Deliveries {
 
   #deliverUpToStep(): void {
     const { links, control } = this.#parts;
-    const { replies, batches, gate } = links;
+    const { replies, batches, marks, gate } = links;
     const { queued } = batches;
     const { messages } = replies;
+    gate.closeMarks(marks);
     this.#take();
     if (queued.length + messages.length > 0) this.#begin();
     // Whatever belongs before the messages that are below the horizon is in the rings by now. What comes only with this look waits for the next.
     if (messages.length > 0) this.#horizon = Math.min(this.#horizon, this.#take());
     if (control.rounds.isOn) gate.stampMessages(messages);
+    for (let i = 0; i < marks.firstOpen; i++) {
+      const mark = marks.all[i]!;
+      if (mark.session !== undefined && this.#judgeMark(mark) && !mark.isRanked) this.#release(mark);
+    }
     let isGated = false;
     for (let i = 0; i < queued.length; i++) {
       const batch = queued[i]!;
@@ -174,7 +196,8 @@ export class Deliveries {
     replies.release();
     this.#parts.timer.look();
     batches.retire();
-    control.setGated(links.door, isGated || messages.length > 0);
+    marks.retire();
+    control.setGated(links.door, isGated || marks.all.length > 0 || messages.length > 0);
   }
 
   /** Reads the rings, and returns the lowest rank of the new messages. */
@@ -182,15 +205,44 @@ export class Deliveries {
     const { links, control, stats } = this.#parts;
     const rank = links.replies.take();
     if (control.scripts.hasHeldUp) rejectQueuedRuns(links, control.scripts, stats);
-    links.gate.moveHorizons(links.batches.queued);
+    links.gate.moveHorizons(links.batches.queued, links.marks.all);
     return rank;
   }
 
   #begin(): void {
-    const { links: { replies }, control: { sequence } } = this.#parts;
+    const {
+      links: { replies },
+      control: { sequence },
+    } = this.#parts;
     this.#horizon = replies.messages.length > 0 ? sequence.messageHorizon() : sequence.horizon(Horizon.executed);
     this.#heldPlace = Infinity;
     this.#isStopped = false;
+  }
+
+  /** Returns whether the replies behind a closed mark may leave. Otherwise later messages wait with them. */
+  #judgeMark(mark: SessionMark): boolean {
+    mark.verdict = this.#parts.links.gate.ofMark(mark);
+    if (mayLeave(mark.verdict)) return true;
+    this.#heldPlace = Math.min(this.#heldPlace, placeBehind(mark.lastPlace));
+    return false;
+  }
+
+  /** Carries out the verdict on a mark. A listener gets the replies of one hold. */
+  #release({ session, verdict }: SessionMark): void {
+    if (session === undefined) return;
+    const { sessions, agenda, onDefect } = this.#parts;
+    const { replies } = session;
+    const isHere = sessions.at(session.index) === session;
+    try {
+      if (verdict === Verdict.leaves && !session.connection.isClosed) replies.release();
+      else replies.dropMark();
+      // Rare: the replies behind a mark are void, or acknowledge a write that cannot be saved.
+      if (verdict !== Verdict.leaves && isHere) this.#cutOff(session);
+      if (isHere) agenda.touch(session);
+    } catch (error) {
+      replies.dropMark();
+      onDefect(session, error);
+    }
   }
 
   /** Judges what has come of the next batch, and notes what has to wait behind it. */
@@ -204,10 +256,13 @@ export class Deliveries {
 
   /** Judges a batch by itself, and stamps it if it has to wait for replicas. */
   #ofBatch(batch: Batch): Verdict {
-    const { links: { gate }, control } = this.#parts;
+    const {
+      links: { gate },
+      control,
+    } = this.#parts;
     if (!control.rounds.isOn || this.#isNodesOwn(batch)) return gate.ofBatch(batch, this.#horizon);
     gate.stampBatch(batch);
-    return gate.ofRound(batch, gate.ofBatch(batch, this.#horizon));
+    return gate.ofRound(batch.round, batch.place, gate.ofBatch(batch, this.#horizon));
   }
 
   /** Whether no client learns of the replies. Such a batch never waits for replicas, which may be waiting for it. */
@@ -218,7 +273,8 @@ export class Deliveries {
 
   #deliverBatch(batch: Batch): void {
     batch.isDirty = false;
-    for (let client = 0; client < batch.clientCount; client++) if (!batch.awaitsTurn(client)) this.#deliverReplies(batch, client);
+    for (let client = 0; client < batch.clientCount; client++)
+      if (!batch.awaitsTurn(client)) this.#deliverReplies(batch, client);
   }
 
   /** Answers those clients of a waiting batch whose own files are far enough. */
@@ -227,7 +283,8 @@ export class Deliveries {
     const count = gate.countKept(batch);
     if (count <= batch.keptCount) return;
     batch.keptCount = count;
-    for (let client = 0; client < batch.clientCount; client++) if (batch.dependsOnlyOn(client, gate.keptShards)) this.#deliverReplies(batch, client);
+    for (let client = 0; client < batch.clientCount; client++)
+      if (batch.dependsOnlyOn(client, gate.keptShards)) this.#deliverReplies(batch, client);
   }
 
   #deliverReplies(batch: Batch, client: number): void {
@@ -242,7 +299,7 @@ export class Deliveries {
     const known = sessions.at(position) ?? sessions.departures.at(position);
     const isAsked = batch.unaskedFor < 0;
     const receiver = isAsked ? sessions.at(position) : undefined;
-    if (isAsked && known !== undefined && (known.replies.heldBack > 0 || known.replies.nextBatch === batch)) return;
+    if (isAsked && known !== undefined && known.replies.heldBack > 0) return;
     let progress = this.#deliverTo(batch, client, receiver, batch.verdict === Verdict.unsaved);
     for (; progress === Progress.cut; progress = batch.deliver(client, nobody, false)) {
       this.#cutOff(receiver);
@@ -301,18 +358,24 @@ export class Deliveries {
   }
 
   #ofMessage(message: ShardMessage): Verdict {
-    const { links: { gate }, control } = this.#parts;
+    const {
+      links: { gate },
+      control,
+    } = this.#parts;
     if (message.rank >= this.#horizon || message.place >= this.#heldPlace) return Verdict.later;
     if (message.step !== undefined) return Verdict.leaves;
-    const { batch } = message;
-    if (batch !== undefined) return batch.awaitsSeal(message.connection) ? Verdict.later : batch.verdict;
-    return control.rounds.isOn ? gate.ofRound(message, gate.ofMessage(message)) : gate.ofMessage(message);
+    const { batch, mark, round, place } = message;
+    const verdict = (batch ?? mark)?.verdict;
+    if (verdict !== undefined) return verdict;
+    return control.rounds.isOn ? gate.ofRound(round, place, gate.ofMessage(message)) : gate.ofMessage(message);
   }
 
-  #deliverMessage({ kind, rank, batch, connection, bytes, words, offset, length }: ShardMessage, verdict: Verdict): void {
+  #deliverMessage(message: ShardMessage, verdict: Verdict): void {
+    const { kind, rank, batch, mark, connection, bytes, words, offset, length } = message;
     const { sessions, services, keyWaits, attempt, agenda } = this.#parts;
     if (assertsAll) assert(rank >= this.#deliveredRank, 'no message comes that belongs before one which has left');
     this.#deliveredRank = rank;
+    if (mark !== undefined) return this.#release(mark);
     if (batch !== undefined) {
       batch.giveTurn(connection);
       return this.#deliverReplies(batch, connection);
@@ -327,7 +390,8 @@ export class Deliveries {
     }
     const session = sessions.at(connection);
     // Rare: a blocked client has to send its command again.
-    if (kind === ReplyKind.call) return session === undefined ? undefined : attempt(session, () => keyWaits.onCall(session));
+    if (kind === ReplyKind.call)
+      return session === undefined ? undefined : attempt(session, () => keyWaits.onCall(session));
     if (session !== undefined) {
       // Rare: a blocked client is served by a write that cannot be saved or committed.
       if (verdict !== Verdict.leaves && length > 0) this.#cutOff(session);

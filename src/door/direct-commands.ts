@@ -1,18 +1,15 @@
 /**
  * Has commands that route.ts lets be direct executed at once (shard/direct-execution.ts), and hands the replies on.
  *
- * Mostly the reply goes into the client's output. One that has to wait for the AOF or for replicas joins the turn's shared batch instead,
- * and passes the same gate as all others. The batch gets an empty part for each log that is behind.
- * Listeners' replies always wait for their turn among messages (deliveries.ts), in a batch that takes no runs.
+ * Mostly the reply goes into the client's output. One that has to wait for the AOF or for replicas goes behind the
+ * client's mark (clients/reply-mark.ts). Listeners' replies always wait there, for their turn among messages.
  */
 import { BlockedReply } from '../channel/blocked-reply.ts';
 import { Reason } from '../channel/reasons.ts';
-import { RunEnd, Trait } from '../channel/records.ts';
 import type { DirectCommand } from '../shard/direct-command.ts';
 import type { DirectExecution, HoldObserver } from '../shard/direct-execution.ts';
 import type { Session } from './clients/session.ts';
 import { DirectReply } from './direct-reply.ts';
-import { anyShard, noShard } from './shards/batch.ts';
 import type { Sender } from './shards/part-builder.ts';
 import type { ShardLinks } from './shards/shard-links.ts';
 import { queueSuspended } from './suspended-script.ts';
@@ -55,7 +52,7 @@ export class DirectCommands implements HoldObserver {
     command.number = number;
     command.needsRank = context !== session.plainContext && session.listens;
     command.retryCount = replies.retryCount;
-    command.unsaved = replies.batch?.unsaved ?? noShards;
+    command.unsaved = replies.mark?.unsaved ?? noShards;
     this.#reply.begin(output);
     const reason = execution.tryExecute();
     this.#session = undefined;
@@ -74,18 +71,19 @@ export class DirectCommands implements HoldObserver {
     const command = this.#command;
     const session = this.#session!;
     const { replies } = session;
-    const { batch } = replies;
-    const { gate } = this.#links;
+    const { logged, needsRank } = command;
+    const links = this.#links;
+    let { mark } = replies;
     command.retryCount = 0;
-    if (command.isMarked) gate.openPlace = Math.min(gate.openPlace, command.place);
-    const isGated = batch?.hasGatedDirect === true || !(gate.letsLeave(command, shards) || this.#seeOnlyCommitted());
-    if (!isGated && !command.needsRank && batch === undefined) return;
-    if (batch === undefined || command.logged.length > 0 || command.needsRank) {
-      this.#reply.deliverBefore(command.replyAt, replies, session.connection.output);
-    }
-    this.#joinBatch(session, shards[0]!, isGated);
-    command.unsaved = replies.batch!.unsaved;
-    if (command.needsRank) this.#links.replies.addDirectListener(replies.batch!, command);
+    const isGated = mark?.isGated === true || !(links.gate.letsLeave(command, shards) || this.#seeOnlyCommitted());
+    if (!isGated && !needsRank && mark === undefined) return;
+    if (mark === undefined || needsRank) this.#reply.deliverBefore(command.replyAt, replies, session.connection.output);
+    mark ??= links.marks.open(session, needsRank);
+    mark.isGated = isGated;
+    mark.addHold(command, shards[0]!);
+    for (let i = 0; i < logged.length; i++) links.awaitLog(mark, logged[i]!);
+    command.unsaved = mark.unsaved;
+    if (needsRank) links.replies.addDirectListener(mark, command);
   }
 
   /** Whether the commands of the last hold are reads that need not wait for the writes to other keys. */
@@ -108,25 +106,5 @@ export class DirectCommands implements HoldObserver {
     // A hold that blocks a silent client has kept its earlier replies too.
     if (isSuspended || modes.isSilent) reply.pos = replyAt;
     return 1;
-  }
-
-  #joinBatch({ replies, index, who }: Session, firstShard: number, isGated: boolean): void {
-    const command = this.#command;
-    const links = this.#links;
-    if (replies.batch === undefined) {
-      const onlyShard = command.needsRank ? noShard : anyShard;
-      // A shared batch may wait for replicas, which the node's own commands must not.
-      replies.join(who.isInternal ? links.privateBatch() : links.sharedBatch(onlyShard), index);
-    }
-    const batch = replies.batch!;
-    const wrote = (command.end & RunEnd.wrote) !== 0;
-    batch.addDirect(command);
-    batch.hasGatedDirect ||= isGated;
-    for (let i = 0; i < command.logged.length; i++) {
-      const shard = command.logged[i]!;
-      this.#links.batches.partOf(batch, shard).traits |= wrote ? Trait.writes : 0;
-      batch.awaitPart(shard, wrote);
-    }
-    if (wrote && command.isMarked && command.logged.includes(firstShard)) batch.chainWritesTo(firstShard);
   }
 }

@@ -73,6 +73,8 @@ export class DirectReply implements ReplySink {
     if (this.#chunk === undefined && replies.areSentAtOnce) {
       output.keep(length);
       replies.noteKept(length);
+    } else if (this.#chunk === undefined && this.start === 0 && length > 0 && replies.mark?.byteCount === 0) {
+      replies.deliverChunk(output.lend(length));
     } else if (this.#chunk !== undefined && length > smallBytes) {
       output.keep(0);
       replies.deliverChunk(this.#takeChunk(this.#chunk));

@@ -170,7 +170,7 @@ export class Door {
     });
     const turn = this.#turn = new Turn({
       ...common, intake: new Intake(dispatcher, services), dispatcher, deliveries, defects, keyWaits, alone, local, rollCall, timer, soon: given.soon,
-      checks,
+      checks, router,
     });
     sessions.onChange = this.refusals.onChange = onStricter;
     sessions.door = links.door;
@@ -263,6 +263,11 @@ export class Door {
   /** The same, and does at once what would be left for the end of the turn. */
   receiveInTurn(session: Session, bytes: Uint8Array, start: number, end: number): void {
     this.#turn.receiveInTurn(session, bytes, start, end);
+  }
+
+  /** The same for a request that needs no judging. Returns whether it could be executed directly. */
+  executeInTurn(session: Session, request: Request, shards: readonly number[]): boolean {
+    return this.#turn.executeInTurn(session, request, shards);
   }
 
   /** Has files read for shards that have values on disk. `resumeElsewhere` is told of the clients of other doors that may go on. */

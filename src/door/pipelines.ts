@@ -254,9 +254,10 @@ export class Pipelines {
    * With an AOF, a run's hold locks the shards of all its writes, and keeps the other doors out. So a pipeline is
    * queued if there are such doors, or if it is deep. Each part then takes only its own shard's lock.
    */
-  #isBetterQueued({ who }: Session, run: DirectRun): boolean {
+  #isBetterQueued({ who, replies }: Session, run: DirectRun): boolean {
     const links = this.#links;
     if (run.count < pipelineCommandsMin || links.count === 1 || who.isInternal) return false;
+    if (replies.mark !== undefined) return false;
     if (!run.isFull && links.door < 2 && !links.control.figures.isRunning(2)) return false;
     return links.gate.isLogging() && run.writesShardByShard && (links.hasPipelines = true);
   }

@@ -2,16 +2,17 @@
  * Times requests from their arrival to the end of the turn that writes their replies, and splits that time by what they have waited for.
  *
  * A door times about 250 requests a second, drawn at random, and each stands for those that were skipped. A stall holds up only one request of
- * each client, which a sample would mostly miss. So every tick also looks for batches that are overdue, and counts all their clients.
+ * each client, which a sample would mostly miss. So every tick also looks for batches and marks that are overdue, and counts all their clients.
  */
 import { Random } from '../base/random.ts';
 import { Cause } from '../base/wait-causes.ts';
 import { lateMs } from '../channel/background-budget.ts';
 import { Figure } from '../channel/door-figures.ts';
 import type { Durations } from '../channel/durations.ts';
+import type { ReplyMark } from './clients/reply-mark.ts';
 import type { Session } from './clients/session.ts';
 import type { CommonParts } from './common-parts.ts';
-import type { Batch } from './shards/batch.ts';
+import { Batch } from './shards/batch.ts';
 import { TimedRequest } from './timed-request.ts';
 
 const samplesPerTick = 25;
@@ -74,7 +75,7 @@ export class RequestTimer {
     this.#follow(this.#timed.lastIndexOf(request));
   }
 
-  /** Has to be called after replies have been delivered, and before their batches are used again. */
+  /** Has to be called after replies have been delivered, and before their batches and marks are used again. */
   look(): void {
     for (let i = this.#timed.length - 1; i >= 0; i--) this.#follow(i);
   }
@@ -92,6 +93,7 @@ export class RequestTimer {
   /** Has to be called ten times a second. */
   tick(): void {
     for (const batch of this.#parts.links.batches.queued) if (batch.place > this.#overduePlace) this.#timeIfOverdue(batch);
+    this.#timeOverdueMarks();
     this.#publishOldest();
     this.#ratio = Math.max(1, Math.round(this.#readCount / samplesPerTick));
     this.#sampleCount = this.#readCount = 0;
@@ -125,23 +127,39 @@ export class RequestTimer {
     request.weight = weight;
     request.sinceMs = this.#wire?.arrivalMs ?? this.#parts.clock.uptimeMs();
     this.#timed.push(request);
+    this.#parts.links.timesWrites = true;
     return request;
   }
 
   #timeIfOverdue(batch: Batch): void {
-    const { sessions, clock, links, attempt } = this.#parts;
     let session: Session | undefined;
-    for (let client = 0; client < batch.clientCount; client++) session ??= sessions.at(batch.positionOf(client));
-    const ageMs = session?.replies.batch === batch ? clock.now() - session.lastInteractionMs : 0;
-    if (ageMs < overdueMs) return;
+    for (let client = 0; client < batch.clientCount; client++) session ??= this.#parts.sessions.at(batch.positionOf(client));
+    if (session?.replies.batch !== batch || this.#ageMs(session) < overdueMs) return;
     this.#overduePlace = batch.place;
-    const sampled = this.#timed.filter((request) => request.batch === batch);
-    for (const request of sampled) request.weight = Math.ceil(batch.clientsLeft / sampled.length);
+    this.#countAll(session, batch.clientsLeft, [batch]);
+  }
+
+  #timeOverdueMarks(): void {
+    const marks = this.#parts.links.marks.all.filter(({ session, isOverdue }) =>
+      !isOverdue && session?.who.isInternal === false && this.#ageMs(session) >= overdueMs);
+    for (const mark of marks) mark.isOverdue = true;
+    if (marks.length > 0) this.#countAll(marks[0]!.session!, marks.length, marks);
+  }
+
+  #ageMs(session: Session): number {
+    return this.#parts.clock.now() - session.lastInteractionMs;
+  }
+
+  /** Has the requests that wait for `overdue` stand for so many clients. If none is timed, that of `session` is. */
+  #countAll(session: Session, clientCount: number, overdue: readonly (Batch | ReplyMark | undefined)[]): void {
+    const { links, attempt } = this.#parts;
+    const sampled = this.#timed.filter((request) => overdue.includes(request.awaited));
+    for (const request of sampled) request.weight = Math.ceil(clientCount / sampled.length);
     if (sampled.length > 0) return;
-    attempt(session!, (waiting) => {
-      const added = this.#start(waiting, -1, batch.clientsLeft);
+    attempt(session, (waiting) => {
+      const added = this.#start(waiting, -1, clientCount);
       if (added === undefined) return;
-      added.sinceMs -= Math.min(ageMs, overdueMsMax);
+      added.sinceMs -= Math.min(this.#ageMs(waiting), overdueMsMax);
       added.cause = added.findCause(links.batches.queued);
     });
   }
@@ -152,15 +170,16 @@ export class RequestTimer {
     if (request.isAnswered) return undefined;
     if (request.isVoid || request.isIncomplete) return this.#remove(index);
     const cause = request.findCause(this.#parts.links.batches.queued);
-    const { batch } = request.session!.replies;
-    if (cause === request.cause && batch === request.batch) return undefined;
+    const { batch, mark } = request.session!.replies;
+    const awaited = batch ?? mark;
+    if (cause === request.cause && awaited === request.awaited) return undefined;
     this.#charge(request);
-    if (request.batch !== undefined && batch !== request.batch) {
-      request.attribute(request.batch.executedUs, Cause.execution);
-      request.attribute(request.batch.savedUs, Cause.disk);
+    if (request.awaited !== undefined && awaited !== request.awaited) {
+      if (request.awaited instanceof Batch) request.attribute(request.awaited.executedUs, Cause.execution);
+      request.attribute(request.awaited.savedUs, Cause.disk);
     }
     request.cause = cause;
-    request.batch = batch;
+    request.awaited = awaited;
     return undefined;
   }
 
@@ -184,7 +203,8 @@ export class RequestTimer {
     const request = this.#timed[index]!;
     const last = this.#timed.pop()!;
     if (last !== request) this.#timed[index] = last;
-    request.session = request.batch = undefined;
+    request.session = request.awaited = undefined;
+    this.#parts.links.timesWrites = this.#timed.length > 0;
     this.#free.push(request);
   }
 }

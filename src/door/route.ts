@@ -19,7 +19,6 @@ import type { CommonParts } from './common-parts.ts';
 import { DirectCommands } from './direct-commands.ts';
 import type { Monitors } from './monitors.ts';
 import { isLarge, release, type Send, settlement, traitsOf } from './send.ts';
-import { noShard } from './shards/batch.ts';
 import { Load, type ShardLinks } from './shards/shard-links.ts';
 
 /** The command is queued at once. */
@@ -100,6 +99,18 @@ export class Router {
     return true;
   }
 
+  /**
+   * Returns whether a piece of a primary's stream has been executed as one request. A blocked client would be served
+   * only behind all of it, and could miss an element that the piece adds and removes again.
+   */
+  tryReplay(session: Session, request: Request, shards: readonly number[]): boolean {
+    const { context } = session;
+    if (this.direct === undefined || this.#links.direct!.hasWaiters(shards)) return false;
+    this.#send.begin(session, context);
+    const reason = this.#reasonOf(session, undefined, context) || this.#execute(session, request, shards, context);
+    return reason === Reason.none;
+  }
+
   /** Whether the client in hand gives no reason to queue a command. */
   mayBeDirect(session: Session): boolean {
     return this.#reasonOf(session, undefined, this.#send.context) === Reason.none;
@@ -164,11 +175,10 @@ export class Router {
     if (!isOrdinary && needsQueue(session, contextFlags(context))) return Reason.client;
     if (this.direct === undefined || (contextFlags(context) & RequestFlag.long) !== 0) return Reason.command;
     if (request?.id === execId && session.transaction?.needsDoor !== false) return Reason.command;
-    if (replies.hasQueued || !replies.takesDirect) return Reason.earlierCommands;
-    if (replies.batch === undefined) return Reason.none;
-    // Direct replies to listeners wait in a batch that takes no runs, and all others in one that does.
-    const isListenersBatch = replies.batch.onlyShard === noShard;
-    return isListenersBatch === (!isOrdinary && session.listens) ? Reason.none : Reason.earlierCommands;
+    if (!replies.takesDirect) return Reason.earlierCommands;
+    // A client may have begun to listen since its mark was set.
+    const fitsMark = replies.mark === undefined || replies.mark.isRanked === (!isOrdinary && session.listens);
+    return fitsMark ? Reason.none : Reason.earlierCommands;
   }
 
   /** Executes a command as a run of one, unless the door's open batches or its shards give a reason. */
@@ -176,7 +186,7 @@ export class Router {
     const links = this.#links;
     const { batches } = links;
     if (batches.hasOpenRuns(shards)) {
-      if (session.replies.batch === undefined) links.clearTheWay(shards);
+      links.clearTheWay(shards);
       if (batches.hasOpenRuns(shards)) return Reason.earlierCommands;
     }
     const { run } = links.direct!;
@@ -204,7 +214,8 @@ export class Router {
     const { replies, who, wait } = session;
     if (who.isInternal || wait.isAlone) return Wait.nothing;
     this.#send.closeRun();
-    const { batch } = replies;
+    const { batch, mark } = replies;
+    if (mark !== undefined) return Wait.replies;
     if (plan === retry && batch !== undefined && (batch.traits & Trait.slow) === 0) return Wait.replies;
     if (replies.retryCount >= retriesMax) return Wait.nothing;
     const taken = plan === retry && batch === undefined ? this.#takenShard(request, shards) : undefined;

@@ -3,7 +3,7 @@
  * What that batch does not take waits until it has been answered, so a client's commands take effect in the order
  * sent, for every observer.
  *
- * A client's batch takes no further command
+ * A client whose replies wait behind a mark joins no batch until they have left. Its batch takes no further command
  *   - that is not known to be short, if the batch is shared
  *   - before or behind one over several shards, unless both have the same first shard and the batch is private
  *   - for a busy shard, nor for another shard behind one for a busy shard
@@ -18,7 +18,7 @@
 import { maxBatchRuns, maxRingCommandBytes, sharedArgcMax } from '../base/capacities.ts';
 import { firstCount } from '../base/head-start.ts';
 import { runAfter } from '../channel/position.ts';
-import { maxRingArguments, packContext, RequestFlag, Trait } from '../channel/records.ts';
+import { contextFlags, maxRingArguments, packContext, RequestFlag, Trait } from '../channel/records.ts';
 import type { ScriptStore } from '../channel/script-store.ts';
 import { CommandFlag } from '../commands/table/command.ts';
 import { execId, flagsOf, quickArgcOf } from '../commands/table/table.ts';
@@ -171,7 +171,7 @@ export class Send {
   /** Has the client's next command wait until those so far are answered. */
   endPipeline(): void {
     this.closeRun();
-    this.#session!.replies.batch!.current = -1;
+    this.#session!.replies.endPipeline();
   }
 
   /** Ends the open run, if there is one. */
@@ -211,7 +211,7 @@ export class Send {
   #waitForWrites(): Wait {
     const { replies } = this.#session!;
     this.closeRun();
-    return replies.batch === undefined ? Wait.room : Wait.replies;
+    return replies.areUnderWay ? Wait.replies : Wait.room;
   }
 
   /** Reserves the memory of a command that has been queued. */
@@ -241,7 +241,7 @@ export class Send {
   #large(request: Request, shards: readonly number[], context: number): Wait {
     const session = this.#session!;
     this.closeRun();
-    if (session.replies.batch !== undefined) return Wait.replies;
+    if (session.replies.areUnderWay) return Wait.replies;
     if (!this.links.hasWorkerFor(shards[0]!)) return this.#awaitRoom([...shards]);
     const wait = this.#openRun(request, shards[0]!, shards.length > 1 ? shards : undefined, writesOf[request.id]! | Trait.slow, context | (RequestFlag.big << 20));
     if (wait !== Wait.nothing) return wait;
@@ -265,6 +265,8 @@ export class Send {
     this.closeRun();
     const session = this.#session!;
     const { replies, who } = session;
+    // A queued write could reach its AOF before the direct ones behind a mark. A fetch writes nothing.
+    if (replies.mark !== undefined && (contextFlags(context) & RequestFlag.fetch) === 0) return Wait.replies;
     if (replies.batch === undefined && who.isInternal) this.links.enqueue();
     this.links.lookForBusy();
     const awaited = this.links.hasLoads && shards === undefined && this.#isKeptApart(shard, traits) ? shard : anyShard;
@@ -277,7 +279,6 @@ export class Send {
     }
     if (replies.batch === undefined) this.#join(session, this.#choose(shard, shards, traits, awaited), shard);
     this.#batch = replies.batch;
-    replies.hasQueued = true;
     this.#part = this.#openIn(replies.batch!, request, shard, shards, this.senderOf(session, context));
     // The node's own commands rely on it that all before them have been executed. The stream of a primary only has to come behind writes.
     this.#traits = traits | (!who.isInternal ? 0 : who.isPrimary ? Trait.behindLongWrites : Trait.behindLong);

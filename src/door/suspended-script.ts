@@ -17,7 +17,7 @@ export function queueSuspended(links: ShardLinks, session: Session, request: Req
     batch.isPrivate = true;
     for (const shard of held) batches.partOf(batch, shard);
     if (held.length > 1) batch.coordinator = first;
-    session.replies.joinNext(batch, session.index);
+    session.replies.join(batch, session.index);
 
     const part = batches.partOf(batch, first);
     const sender = { connection, context: context | (RequestFlag.big << 20), number };

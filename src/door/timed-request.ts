@@ -6,6 +6,7 @@ import { relayPendingBytesMax } from '../base/capacities.ts';
 import { Cause, waitCauses } from '../base/wait-causes.ts';
 import { CommandFlag } from '../commands/table/command.ts';
 import { flagsOf } from '../commands/table/table.ts';
+import type { ReplyMark } from './clients/reply-mark.ts';
 import type { Session } from './clients/session.ts';
 import { Wait } from './clients/wait.ts';
 import type { Batch } from './shards/batch.ts';
@@ -22,8 +23,8 @@ export class TimedRequest {
   /** What it waits for now, and since which uptime. */
   cause: number = Cause.door;
   sinceMs = 0;
-  /** The batch that its client waits for. */
-  batch: Batch | undefined;
+  /** The batch that its client waits for, or the mark. */
+  awaited: Batch | ReplyMark | undefined;
   isAnswered = false;
   /** The bytes that the client had sent before the request. */
   #earlierBytes = 0;
@@ -38,7 +39,7 @@ export class TimedRequest {
     this.session = session;
     this.spentUs.fill(0);
     this.cause = Cause.door;
-    this.batch = replies.batch;
+    this.awaited = replies.batch ?? replies.mark;
     this.isAnswered = false;
     this.#earlierBytes = earlierBytes;
     this.#earlierEnd = replies.leftCount + Number(!replies.isSettled);
@@ -70,12 +71,13 @@ export class TimedRequest {
 
   /** Brings `isAnswered` up to date, and returns what the request waits for now. `queued` are the door's batches. */
   findCause(queued: readonly Batch[]): number {
-    const { wait: { reason }, replies: { batch, forwarded } } = this.session!;
+    const { wait: { reason }, replies: { batch, mark, forwarded } } = this.session!;
     this.isAnswered ||= this.#hasReplies();
     if (this.isAnswered) return Cause.door;
     if (forwarded !== undefined || reason === Wait.primary) return Cause.forwarding;
     if (reason === Wait.disk) return Cause.disk;
     if (batch !== undefined) return causeOfBatch(batch, queued);
+    if (mark !== undefined) return causeOfMark(mark);
     if (reason === Wait.command) return Cause.execution;
     return reason === Wait.room || reason === Wait.messages || reason === Wait.locks ? Cause.shard : Cause.door;
   }
@@ -106,6 +108,11 @@ export class TimedRequest {
     this.#forwardedEnd = forwarded?.sentCount ?? 0;
     return false;
   }
+}
+
+function causeOfMark({ isOpen, verdict }: ReplyMark): number {
+  if (isOpen) return Cause.door;
+  return verdict === Verdict.uncommitted ? Cause.replicas : verdict === Verdict.waits ? Cause.disk : Cause.shard;
 }
 
 function causeOfBatch(batch: Batch, queued: readonly Batch[]): number {

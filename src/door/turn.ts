@@ -4,7 +4,8 @@
  *   readable socket -> read -> judge -> send
  *   end of turn     -> publish, take replies, settle: write each socket once, let waiting clients go on
  *
- * A read that has only had direct commands answered leaves nothing for the end of the turn, which is then left out.
+ * A read that has only had direct commands answered leaves nothing for the end of the turn, which is then left out. If
+ * their replies only wait for the AOF, the end of the turn does nothing but write it and let them go.
  * A wake-up from a worker or the log thread starts a turn of its own.
  */
 import { assert } from '../base/assert.ts';
@@ -12,6 +13,7 @@ import { maxWaitingInputBytes, pacedBytes } from '../base/capacities.ts';
 import { callAt } from '../base/clock.ts';
 import { Figure } from '../channel/door-figures.ts';
 import { Counter, type ShardStats } from '../channel/shard-stats.ts';
+import type { Request } from '../protocol/request.ts';
 import { Check, type Checks } from './checks.ts';
 import type { ClientDefects } from './client-defects.ts';
 import type { KeyWaits } from './clients/key-waits.ts';
@@ -25,6 +27,7 @@ import type { Intake } from './intake.ts';
 import type { LocalCommands } from './local-commands.ts';
 import type { RequestTimer } from './request-timer.ts';
 import type { RollCall } from './roll-call.ts';
+import type { Router } from './route.ts';
 import type { ColdReads } from './shards/cold-reads.ts';
 import type { ShardLinks } from './shards/shard-links.ts';
 import type { LoneTransaction } from './transactions/lone-transaction.ts';
@@ -42,6 +45,7 @@ export interface TurnParts extends CommonParts {
   readonly alone: LoneTransaction;
   readonly local: LocalCommands;
   readonly rollCall: RollCall;
+  readonly router: Router;
   readonly timer: RequestTimer;
   /** Calls a function once the sockets that are readable now have been read. */
   readonly soon: (callback: () => void) => void;
@@ -60,6 +64,7 @@ export class Turn {
   /** The clients at which the door is going to look whether they still read. */
   readonly #watched = new Set<Session>();
   #isPlanned = false;
+  #isSavePlanned = false;
   #isRunning = false;
   #putsRepliesFirst = false;
 
@@ -100,7 +105,7 @@ export class Turn {
     }
   }
 
-  /** Takes what was read from a client's socket. Returns whether nothing is left for the end of the turn. */
+  /** Takes what was read from a client's socket. Returns whether it has left nothing for promises. */
   read(session: Session, bytes: Uint8Array, start: number, end: number): boolean {
     const checks = this.#checks;
     if (session.standIn === undefined) {
@@ -116,6 +121,7 @@ export class Turn {
     this.#take(session, bytes, start, end);
     const isDone = checks.arePlain && !this.#links.needsTurn(checks);
     checks.endRead();
+    if (isDone && this.#links.marks.hasOpen) this.#planSave();
     if (isDone) return true;
     this.plan();
     this.#publishSoon();
@@ -131,12 +137,34 @@ export class Turn {
 
   /** The same with the end of the turn, which saves going through the event loop. No command may be under way. */
   receiveInTurn(session: Session, bytes: Uint8Array, start: number, end: number): void {
-    assert(!this.#isRunning, 'a turn does not begin within another');
-    this.#isRunning = true;
-    this.#parts.control.doorPlans(this.#links.door);
+    this.#beginOwnTurn();
     this.receive(session, bytes, start, end);
     this.#run();
     this.#rest();
+  }
+
+  /** The same for a request of such a client that needs no judging. Returns whether it could be executed directly. */
+  executeInTurn(session: Session, request: Request, shards: readonly number[]): boolean {
+    let isExecuted = true;
+    this.#beginOwnTurn();
+    this.#checks.dropAll();
+    session.lastInteractionMs = this.#parts.services.noteArrival();
+    session.replies.beginTurn();
+    try {
+      isExecuted = this.#parts.router.tryReplay(session, request, shards);
+    } catch (error) {
+      this.#parts.defects.ofRequest(session, error);
+    }
+    this.#parts.agenda.touch(session);
+    this.#run();
+    this.#rest();
+    return isExecuted;
+  }
+
+  #beginOwnTurn(): void {
+    assert(!this.#isRunning, 'a turn does not begin within another');
+    this.#isRunning = true;
+    this.#parts.control.doorPlans(this.#links.door);
   }
 
   #take(session: Session, bytes: Uint8Array, start: number, end: number): void {
@@ -148,8 +176,10 @@ export class Turn {
       const { timer } = this.#parts;
       const timed = --timer.countdown <= 0 ? timer.begin(session, end - start) : undefined;
       this.#intake.take(session, bytes, start, end);
-      if (this.#needsOnlyWrite(session)) this.#write(session);
-      else this.#settle(session);
+      if (!this.#needsOnlyWrite(session)) this.#settle(session);
+      else if (session.replies.mark === undefined) this.#write(session);
+      // Earlier replies leave together with those behind the mark.
+      else this.#parts.agenda.touch(session);
       if (timed === undefined) return;
       timer.noteTaken(timed);
       if (timed.isAnswered && this.#checks.arePlain) this.#parts.soon(this.#endTiming);
@@ -166,7 +196,11 @@ export class Turn {
     if (session.who.relayed !== undefined) return this.#parts.close(session);
     session.ended = true;
     replies.forwarded?.blocked?.onEnd();
-    wait.isAbandoned = session.isOrphan || wait.reason === Wait.room || wait.reason > Wait.answer || (!replies.isSettled && this.#links.hasBusyShard);
+    wait.isAbandoned =
+      session.isOrphan ||
+      wait.reason === Wait.room ||
+      wait.reason > Wait.answer ||
+      (!replies.isSettled && this.#links.hasBusyShard);
     this.#goOn(session);
     return this.plan();
   }
@@ -179,9 +213,33 @@ export class Turn {
     this.#rest();
   };
 
+  #planSave(): void {
+    if (this.#isSavePlanned || this.#isPlanned) return;
+    this.#parts.soon(this.#save);
+    this.#isSavePlanned = true;
+  }
+
+  /** Other threads still take the door for asleep, so whatever else comes meanwhile wakes it for a whole turn. */
+  readonly #save = (): void => {
+    const { deliveries, agenda } = this.#parts;
+    this.#isSavePlanned = false;
+    if (this.#isPlanned) return;
+    this.#links.publish();
+    deliveries.deliverAll();
+    agenda.work(this.#goOn);
+    if (this.#links.hasUnpublished || deliveries.hasMore) this.plan();
+  };
+
   #run(): void {
     this.#isRunning = true;
-    const { services, sessions: { departures }, defects, keyWaits, alone, agenda } = this.#parts;
+    const {
+      services,
+      sessions: { departures },
+      defects,
+      keyWaits,
+      alone,
+      agenda,
+    } = this.#parts;
     const putsOff = this.#putsRepliesFirst;
     this.#putsRepliesFirst = false;
     services.beforeTurn();
@@ -190,7 +248,8 @@ export class Turn {
     this.#takeReplies();
     const owesAnswer = this.#parts.rollCall.look();
     services.afterReplies();
-    while (departures.hasWatchers && this.#links.batches.takesWordsEverywhere) defects.attempt(departures.takeWatcher(), this.#unwatch);
+    while (departures.hasWatchers && this.#links.batches.takesWordsEverywhere)
+      defects.attempt(departures.takeWatcher(), this.#unwatch);
     if (alone.session !== undefined) agenda.touch(alone.session);
     agenda.work(this.#goOn);
     if (keyWaits.hasErrands && this.#links.batches.takesWordsEverywhere) keyWaits.runErrands();
@@ -207,7 +266,8 @@ export class Turn {
   /** Announces that the door may sleep, unless there is something to do. */
   #rest(): void {
     if (this.#isPlanned) return;
-    const hasWork = !this.#parts.control.doorSleeps(this.#links.door) || this.#links.hasUnpublished || this.#parts.deliveries.hasMore;
+    const hasWork =
+      !this.#parts.control.doorSleeps(this.#links.door) || this.#links.hasUnpublished || this.#parts.deliveries.hasMore;
     if (hasWork || this.coldReads?.hasNews === true) this.plan();
   }
 
@@ -254,6 +314,9 @@ export class Turn {
 
   /** Writes what a client is owed, goes on with its commands and closes if it is to: after replies, writability or the end of a wait. */
   #serve(session: Session): void {
+    if (session.plainContext >= 0 && isAtRest(session) && !session.replies.isPaced) {
+      return this.#parts.services.outputLimitReached(session) ? this.#parts.close(session) : this.#write(session);
+    }
     if (session.wait.isAlone) this.#parts.alone.goOn();
     if (isGone(session)) return session.standIn?.look();
     // A command that has waited for the replies before it is answered together with them.
@@ -279,11 +342,15 @@ export class Turn {
 
   /** Keeps large replies from piling up while their client reads them. One that writes all its commands first is not kept waiting. */
   #pace(session: Session): void {
-    const { connection: { input, output }, replies } = session;
+    const {
+      connection: { input, output },
+      replies,
+    } = session;
     const { takenBytes } = output;
     // Only an output that keeps something back tells when the client has read.
     const isBehind = output.pendingBytes > pacedBytes && !output.isEmpty;
-    replies.isPaced = isBehind && replies.isSettled && input.length > 0 && takenBytes !== replies.stalledAtBytes && !session.listens;
+    replies.isPaced =
+      isBehind && replies.isSettled && input.length > 0 && takenBytes !== replies.stalledAtBytes && !session.listens;
     if (!replies.isPaced || this.#watched.has(session)) return;
     const { clock } = this.#parts.services.node;
     // Rare: a pipeline waits until its client has read large replies.
@@ -297,14 +364,17 @@ export class Turn {
 
   /** Executes the command with which the client waits, if it may. */
   #retry(session: Session): void {
-    if (session.wait.held !== undefined && !session.closing && !session.wait.isAlone && this.#parts.waiting.isOver(session)) this.#dispatcher.retry(session);
+    if (
+      session.wait.held !== undefined &&
+      !session.closing &&
+      !session.wait.isAlone &&
+      this.#parts.waiting.isOver(session)
+    )
+      this.#dispatcher.retry(session);
   }
 
-  /** Whether a plain client has had all its commands answered, and goes on sending. */
-  #needsOnlyWrite({ connection, replies, closing, ended, failure }: Session): boolean {
-    const isOpen = !closing && !ended && failure === undefined && connection.reading;
-    const isAnswered = replies.isSettled && connection.input.length === 0;
-    return (this.#checks.word & ~Check.memoryLimit) === 0 && isOpen && isAnswered;
+  #needsOnlyWrite(session: Session): boolean {
+    return (this.#checks.word & ~Check.memoryLimit) === 0 && isAtRest(session);
   }
 
   /** Decides how a session that was worked on goes on. */
@@ -322,10 +392,14 @@ export class Turn {
       return session.isOrphan ? this.#parts.close(session) : connection.closeAfterFlush();
     }
     if (replies.hasHadItsTurn && (connection.input.length > 0 || session.ended)) setImmediate(this.#resume, session);
-    if (session.reader === undefined) connection.reading = this.#dispatcher.mayExecute(session) || waitsForOthers(session.wait) || connection.input.length < maxWaitingInputBytes;
+    if (session.reader === undefined)
+      connection.reading =
+        this.#dispatcher.mayExecute(session) ||
+        waitsForOthers(session.wait) ||
+        connection.input.length < maxWaitingInputBytes;
     if (isLimited && this.#parts.services.outputLimitReached(session)) this.#parts.close(session);
     // What shards answer in this turn leaves with it.
-    else if (replies.batch !== undefined && connection.output.hasNews) this.#parts.agenda.resume(session);
+    else if (replies.areUnderWay && connection.output.hasNews) this.#parts.agenda.resume(session);
     else this.#write(session);
     session.relay?.followFlow();
     return session.standIn?.look();
@@ -356,6 +430,12 @@ export class Turn {
     session.closing = true;
     this.#parts.local.refuse(session, -1, text);
   }
+}
+
+/** Whether a plain client has had all its commands executed, and goes on sending. It may have a mark. */
+function isAtRest({ connection, replies, closing, ended, failure }: Session): boolean {
+  const isOpen = !closing && !ended && failure === undefined && connection.reading && !connection.isClosed;
+  return isOpen && replies.areExecuted && connection.input.length === 0;
 }
 
 function isGone({ connection, isOrphan }: Session): boolean {

@@ -32,12 +32,18 @@ export class Commit {
     this.#memory = memory;
   }
 
+  /** Ends what a hold has written into the logs of its shards with a checksum. The door writes them in this turn. */
+  sealLogs(shards: readonly number[]): void {
+    const { effectWriters, deferred } = this.#shard;
+    for (let i = 0; i < shards.length; i++) deferred.seal(effectWriters[shards[i]!]!.log);
+  }
+
   /** Commits the work of the call's shards. `traits` are bits of Trait. */
   run(work: Work, position: { readonly place: number }, traits: number): void {
     const { control, keyspaces, effectWriters, index, stats, taps, deferred } = this.#shard;
     const { participants, reply, shortTime } = this.#call;
     for (let i = 0; i < participants.length; i++) control.locks.advanceTime(participants[i]!, shortTime);
-    // A door seals the logs of its direct commands once a turn, and each command has reported its own memory.
+    // A hold has sealed all its logs, and each of its commands has reported its own memory.
     if (work !== Work.direct) {
       deferred.seal(effectWriters[index]!.log);
       if (control.memory.isLimited) this.#memory.limits.report(keyspaces[index]!);

@@ -181,6 +181,12 @@ export class DirectExecution implements Admission {
     this.#call.host.scripts().compileShort(forMs);
   }
 
+  /** Whether clients wait for keys of these shards. It takes no lock, so one that blocks just now may be missed. */
+  hasWaiters(shards: readonly number[]): boolean {
+    for (let i = 0; i < shards.length; i++) if (this.#shard.keyspaces[shards[i]!]!.waits.count > 0) return true;
+    return false;
+  }
+
   /** Whether the keys that a request has in a shard need no read from disk. It is false too behind slow work. */
   areAtHand(request: Request, keys: KeyList, shard: number, db: number): boolean {
     if (!this.locks.lockOne(shard)) return false;

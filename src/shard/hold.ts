@@ -290,6 +290,7 @@ export class Hold {
     command.hasMessages = stream.hasMessages;
     const traits = (this.#use === Use.write ? Trait.writes : 0) | (command.needsRank ? Trait.listener : 0);
     const hasReaders = this.#hasLogs || command.hasMessages || command.needsRank || readers.hasWaiters;
+    if (command.isLogged) commit.sealLogs(this.shards);
     if (hasReaders) commit.run(Work.direct, command, traits);
     if (command.needsRank) stream.copyRankTo(command);
     if (command.isLogged) this.#listLogged(true, true);

@@ -97,6 +97,12 @@ export abstract class Output {
     if (this.#used === 0 && this.#chunk !== undefined) this.pool.giveBack(this.#close());
   }
 
+  /** Stands in for `keep` if nothing was collected: gives the chunk up, with bytes that must not be sent yet. */
+  lend(length: number): Chunk {
+    this.#used = length;
+    return this.#close();
+  }
+
   /** Takes over a chunk of the pool with a reply in it. Behind other replies it is copied where that saves a write, or much memory. */
   appendChunk(chunk: Chunk): void {
     this.endRun();

@@ -1,24 +1,24 @@
 /**
- * The state of one client's replies. They leave in the order of its commands, which are in one batch at a time (shards/batch.ts). A push
- * message is no reply to a command: it leaves at once, but never in the middle of a reply.
+ * The state of one client's replies, which leave in the order of its commands. Those to direct commands may wait behind
+ * a mark (reply-mark.ts), and queued commands are in one batch at a time (shards/batch.ts). A push message is no reply
+ * to a command: it leaves at once, but never in the middle of a reply.
  */
 import { assert, assertsAll } from '../../base/assert.ts';
 import { initialWindow, maxLocalBytes, maxWindow, windowReplyBytes } from '../../base/capacities.ts';
 import { copyOf } from '../../base/copy-bytes.ts';
 import type { Chunk } from '../../socket/chunk-pool.ts';
 import type { Batch } from '../shards/batch.ts';
-import { type ChunkReceiver, nobody } from '../shards/part-replies.ts';
+import { type ChunkReceiver, nobody, type Receiver } from '../shards/part-replies.ts';
 import type { Forwarded } from './forwarded.ts';
+import type { ReplyMark } from './reply-mark.ts';
 
-export class Replies implements ChunkReceiver {
+export class Replies implements Receiver {
   /** The batch in which the client has commands that are not answered, and their number. */
   batch: Batch | undefined;
   commands = 0;
   window = initialWindow;
-  /** Whether some of those are queued, rather than executed directly. */
-  hasQueued = false;
-  /** The batch of a suspended script, while the client's earlier replies wait in `batch`. */
-  nextBatch: Batch | undefined;
+  /** The mark behind which replies wait. Those of `batch` follow them. */
+  mark: ReplyMark | undefined;
   /** Whether a shard has blocked the client's last command. */
   isBlocked = false;
   /** The number of commands in the batch whose replies wait for more than their shards. All its replies to the client wait with them. */
@@ -33,10 +33,12 @@ export class Replies implements ChunkReceiver {
   stalledAtBytes = -1;
   /** The commands that other nodes have yet to answer. */
   forwarded: Forwarded | undefined;
-  /** The number of batches and forwarded pipelines of which the client has had all replies. */
+  /** The number of marks, batches and forwarded pipelines of which the client has had all replies. */
   leftCount = 0;
 
   #output: ChunkReceiver;
+  /** Where the next reply goes: the mark, or else the output. */
+  #sink: ChunkReceiver;
   /** The client's position, and its index in the batch. */
   #position = 0;
   #client = 0;
@@ -53,33 +55,47 @@ export class Replies implements ChunkReceiver {
   #heldBytes = 0;
 
   constructor(output: ChunkReceiver) {
-    this.#output = output;
+    this.#output = this.#sink = output;
   }
 
   /** Whether every command has been answered. */
   get isSettled(): boolean {
+    return this.areExecuted && this.mark === undefined;
+  }
+
+  /** Whether every command has been answered, or its reply waits behind the mark. */
+  get areExecuted(): boolean {
     return this.batch === undefined && !this.isBlocked && this.forwarded === undefined;
+  }
+
+  /** Whether the client has a mark or is in a batch. */
+  get areUnderWay(): boolean {
+    return this.mark !== undefined || this.batch !== undefined;
   }
 
   /** The bytes of replies and push messages that have come and wait for others. */
   get earlyBytes(): number {
-    return this.#heldBytes + (this.batch === undefined ? this.forwarded?.earlyBytes ?? 0 : this.batch.waitingBytes(this.#client));
+    const waitingBytes = this.batch?.waitingBytes(this.#client) ?? this.forwarded?.earlyBytes ?? 0;
+    return this.#heldBytes + (this.mark?.byteCount ?? 0) + waitingBytes;
   }
 
   /** Whether a further command may be taken up, beside `unsent` ones that are not counted yet. */
   admits(unsent: number): boolean {
-    const hasRoom = this.batch === undefined ? this.#trailing === undefined : this.batch.current === this.#position && this.commands + unsent < this.window;
-    return hasRoom && this.#localBytes < maxLocalBytes && !this.isPaced;
+    const hasRoom =
+      this.batch === undefined
+        ? this.#trailing === undefined
+        : this.batch.current === this.#position && this.commands + unsent < this.window;
+    return hasRoom && this.mark?.isOpen !== false && this.#localBytes < maxLocalBytes && !this.isPaced;
   }
 
   /** Whether all commands so far have been executed, and a reply can follow theirs. */
   get takesDirect(): boolean {
-    return this.batch === undefined ? this.forwarded === undefined : !this.hasQueued && this.batch.current === this.#position;
+    return this.batch === undefined && this.forwarded === undefined && this.mark?.isOpen !== false;
   }
 
   /** Whether a reply goes straight into the client's output. */
   get areSentAtOnce(): boolean {
-    return this.batch === undefined && this.forwarded === undefined && this.#output !== nobody;
+    return !this.areUnderWay && this.forwarded === undefined && this.#output !== nobody;
   }
 
   get areLarge(): boolean {
@@ -94,6 +110,7 @@ export class Replies implements ChunkReceiver {
   /** Drops all further replies, since the client has gone. */
   discard(): void {
     this.#output = nobody;
+    this.#sink = this.mark ?? nobody;
   }
 
   /** Begins the client's part of a turn of the door. */
@@ -115,25 +132,40 @@ export class Replies implements ChunkReceiver {
     this.owed++;
   }
 
-  /** Makes the client the only one of a batch, whose replies follow those of the batch that it may be in. */
-  joinNext(batch: Batch, position: number): void {
-    if (this.batch === undefined) return this.join(batch, position);
-    // Rare: a script is suspended behind replies that wait.
-    this.batch.current = -1;
-    this.nextBatch = batch;
-    batch.join(position);
-    this.owed++;
+  /** Has the client's next command wait until those so far are answered. */
+  endPipeline(): void {
+    if (this.batch !== undefined) this.batch.current = -1;
+    if (this.mark !== undefined) this.mark.isOpen = false;
+  }
+
+  /** Has all further replies wait behind a mark. */
+  setMark(mark: ReplyMark): void {
+    if (assertsAll) assert(!this.areUnderWay, 'a direct command follows no queued one, and a client has one mark');
+    this.#sink = this.mark = mark;
+  }
+
+  /** Lets the replies behind the mark leave, or those of a listener's next hold. */
+  release(): void {
+    if (this.mark!.release(this.#output)) this.#liftMark();
+  }
+
+  /** Drops the replies behind the mark, and all further ones. */
+  dropMark(): void {
+    this.mark?.drop();
+    this.#output = nobody;
+    this.#liftMark();
+  }
+
+  #liftMark(): void {
+    this.mark = undefined;
+    this.#sink = this.#output;
+    this.leftCount++;
   }
 
   /** Takes replies of the batch. */
   append(bytes: Uint8Array, offset: number, length: number): void {
     this.#replyBytes += length;
-    this.#output.append(bytes, offset, length);
-  }
-
-  appendChunk(chunk: Chunk): void {
-    this.#replyBytes += chunk.used;
-    this.#output.appendChunk(chunk);
+    this.#sink.append(bytes, offset, length);
   }
 
   /** Notes whether a reply has left in part. */
@@ -148,14 +180,12 @@ export class Replies implements ChunkReceiver {
   leave(): void {
     if (this.commands > 0 || this.batch === undefined) this.#fitWindow(this.commands, this.#replyBytes);
     this.retryCount = this.waitsForShard ? this.retryCount + 1 : 0;
-    this.waitsForShard = this.hasQueued = false;
+    this.waitsForShard = false;
     this.leftCount++;
-    this.batch = this.nextBatch;
-    this.nextBatch = undefined;
-    this.commands = this.#replyBytes = this.#client = 0;
-    if (this.batch !== undefined) this.batch.isDirty = true;
-    if (this.batch !== undefined || this.#trailing === undefined) return;
-    for (const bytes of this.#trailing) this.#output.append(bytes, 0, bytes.length);
+    this.batch = undefined;
+    this.commands = this.#replyBytes = 0;
+    if (this.#trailing === undefined) return;
+    for (const bytes of this.#trailing) this.#sink.append(bytes, 0, bytes.length);
     this.#trailing = undefined;
   }
 
@@ -175,28 +205,28 @@ export class Replies implements ChunkReceiver {
   /** Delivers a piece of the main thread's reply. `setMidway` has to tell of its end. */
   deliverPiece(bytes: Uint8Array, offset: number, length: number): void {
     this.setMidway(true);
-    this.#output.append(bytes, offset, length);
+    this.#sink.append(bytes, offset, length);
   }
 
-  /** Delivers the reply to the command that has blocked the client. If that was executed directly, its batch may still wait. */
+  /** Delivers the reply to the command that has blocked the client. It may have a mark, or be in a batch. */
   unblock(bytes: Uint8Array, offset: number, length: number): void {
     this.isBlocked = false;
     if (length === 0) return;
-    if (this.batch === undefined) this.#output.append(bytes, offset, length);
+    if (this.batch === undefined) this.#sink.append(bytes, offset, length);
     else this.deliverLocal(bytes, length, offset);
   }
 
   /** Delivers a reply of the door's own, behind those to the client's earlier commands. */
   deliverLocal(bytes: Uint8Array, length: number, offset = 0): void {
     this.#localBytes += length;
-    if (this.batch === undefined && this.forwarded === undefined) this.#output.append(bytes, offset, length);
+    if (this.batch === undefined && this.forwarded === undefined) this.#sink.append(bytes, offset, length);
     else if (this.batch?.current === this.#position) this.batch.addLocal(bytes, length, offset);
     else this.#deliverTrailing(offset === 0 ? bytes : bytes.subarray(offset), length);
   }
 
   /** The same for bytes that never change. */
   deliverLasting(bytes: Uint8Array): void {
-    const isBehind = this.batch !== undefined || this.forwarded !== undefined;
+    const isBehind = this.areUnderWay || this.forwarded !== undefined;
     if (isBehind || this.#output.appendLasting === undefined) return this.deliverLocal(bytes, bytes.length);
     this.#localBytes += bytes.length;
     return this.#output.appendLasting(bytes);
@@ -215,14 +245,12 @@ export class Replies implements ChunkReceiver {
   /** The same for a long reply to a direct command. */
   deliverChunk(chunk: Chunk): void {
     this.#localBytes += chunk.used;
-    if (this.batch === undefined) this.#output.appendChunk(chunk);
-    else this.batch.addChunk(chunk);
+    this.#sink.appendChunk(chunk);
   }
 
   /** Counts direct commands, whose replies had so many bytes. */
   countDirect(count: number, replyBytes: number): void {
-    if (this.batch !== undefined) this.commands += count;
-    else if (this.areLarge || replyBytes * initialWindow > windowReplyBytes * count) this.#fitWindow(count, replyBytes);
+    if (this.areLarge || replyBytes * initialWindow > windowReplyBytes * count) this.#fitWindow(count, replyBytes);
   }
 
   #fitWindow(commands: number, replyBytes: number): void {

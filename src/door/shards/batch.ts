@@ -10,10 +10,8 @@ import { copyBytes } from '../../base/copy-bytes.ts';
 import { empty } from '../../base/empty.ts';
 import { withRoom } from '../../base/with-room.ts';
 import { type BigRequest, RunEnd, Trait } from '../../channel/records.ts';
-import type { DirectCommand } from '../../shard/direct-command.ts';
-import type { Chunk } from '../../socket/chunk-pool.ts';
 import type { PartBuilder } from './part-builder.ts';
-import type { ChunkReceiver, PartReplies, Receiver } from './part-replies.ts';
+import type { PartReplies, Receiver } from './part-replies.ts';
 import { Verdict } from './reply-verdict.ts';
 
 /** The values of `onlyShard` that are no shard. */
@@ -34,15 +32,11 @@ export const Progress = {
 export type Progress = (typeof Progress)[keyof typeof Progress];
 
 /**
- * A segment is the replies of one run: its shard, and its index in that part. Or it is one of these:
- *
- *   local     replies of the door: their offset and length
- *   chunk     a long reply to a direct command: its index among the chunks, and its length
- *   awaited   the replies behind it wait for a shard's part: that shard, and 1 if the next one acknowledges a write
- *   ranked    the replies behind it wait for their turn among messages, which a listener's direct command has taken
+ * A segment is the replies of one run: its shard, and its index in that part. Or it is replies of the door: `local`,
+ * their offset and their length.
  */
 const segmentWords = 3;
-const [local, chunk, awaited, ranked] = [-1, -2, -3, -4];
+const local = -1;
 /** A client's words: its position, or -1 once it is done; its next segment; the end of its segments; and the shard that ranks its replies, or -1. */
 const clientWords = 4;
 
@@ -60,10 +54,6 @@ export class Batch {
   commands = 0;
   runs = 0;
   size = 0;
-  /** Whether a run was opened. Otherwise the batch only holds replies to direct commands back. */
-  needsShards = false;
-  /** Whether some direct command may depend on writes that are not saved or committed. */
-  hasGatedDirect = false;
   /** The Trait bits of all parts. */
   traits = 0;
   /** Whether some client has commands on several shards, and whether some has writes on several. */
@@ -71,8 +61,6 @@ export class Batch {
   #hasCrossedWrites = false;
   /** The position of the client who may add commands; -1 once the batch is queued. */
   current = -1;
-  /** The shards in which that client has direct writes that are not saved. */
-  readonly unsaved: number[] = [];
   /** The position of the client for whom the door has sent the batch unasked; else -1. */
   unaskedFor = -1;
   /** The memory of a large command. */
@@ -111,10 +99,6 @@ export class Batch {
   #segmentEnd = 0;
   #local = new Uint8Array(0);
   #localBytes = 0;
-  readonly #chunks: Chunk[] = [];
-  /** The place of the first command that was executed directly, and whose reply waits here. */
-  #directPlace = Infinity;
-  #markedPlace = Infinity;
   /** The shards of the current client's last run, and of its last write. */
   #lastShard = -1;
   #writtenShard = -1;
@@ -139,20 +123,6 @@ export class Batch {
     return this.#hasCrossedWrites || (this.isMultiShard && (this.traits & Trait.writes) !== 0);
   }
 
-  get hasDirect(): boolean {
-    return this.#directPlace !== Infinity;
-  }
-
-  /** The first place at which something was executed that the batch answers. */
-  get firstPlace(): number {
-    return Math.min(this.place, this.#directPlace);
-  }
-
-  /** The place at which a batch that counts only as a whole holds the horizon: its own, or that of its first direct command of that kind. */
-  get markedPlace(): number {
-    return Math.min(this.place, this.#markedPlace);
-  }
-
   // While the batch is open.
 
   /** Makes a client the one who adds commands. Returns its index in the batch. */
@@ -164,7 +134,6 @@ export class Batch {
     this.#clients[at + 3] = -1;
     this.#delivered[this.clientCount] = 0;
     this.#lastShard = this.#writtenShard = -1;
-    empty(this.unsaved);
     this.clientsLeft++;
     return this.clientCount++;
   }
@@ -179,7 +148,7 @@ export class Batch {
   /** Whether a queued command over several shards, of which this is the first, may join. */
   mayBeCoordinatedBy(shard: number): boolean {
     if (this.isMultiShard) return shard === this.coordinator;
-    return this.isPrivate && !this.hasDirect && this.shards.length === 1 && this.shards[0] === shard;
+    return this.isPrivate && this.shards.length === 1 && this.shards[0] === shard;
   }
 
   /** Notes that the current client has closed a run with these Trait bits, which is run `index` of the shard's part. */
@@ -190,35 +159,6 @@ export class Batch {
     if (this.#lastShard !== shard && this.#lastShard >= 0) this.#isCrossed = true;
     this.#lastShard = shard;
     if ((traits & Trait.writes) !== 0) this.#noteWrite(shard);
-  }
-
-  /** Notes commands of the current client that have been executed directly. Their replies follow as those of the door. */
-  addDirect({ count, place, isMarked, hasMessages, needsRank }: DirectCommand): void {
-    this.#directPlace = Math.min(this.#directPlace, place);
-    if (needsRank) this.#addSegment(ranked, 0, 0);
-    else this.hasNews ||= hasMessages;
-    this.commands += count;
-    if (!isMarked) return;
-    this.#markedPlace = Math.min(this.#markedPlace, place);
-    this.keepWhole();
-  }
-
-  /** Has the current client's next reply wait for a shard's part, and so for all that is in that shard's log. */
-  awaitPart(shard: number, wrote: boolean): void {
-    this.#addSegment(awaited, shard, Number(wrote));
-    if (!wrote) return;
-    if (!this.unsaved.includes(shard)) this.unsaved.push(shard);
-    this.traits |= Trait.writes;
-    this.#noteWrite(shard);
-  }
-
-  /**
-   * Has the client's next write depend on one log alone, which has a part of its last marked write. That is enough,
-   * since recovery drops all that follows an incomplete batch.
-   */
-  chainWritesTo(shard: number): void {
-    empty(this.unsaved);
-    this.unsaved.push(shard);
   }
 
   #noteWrite(shard: number): void {
@@ -241,10 +181,6 @@ export class Batch {
     this.#addSegment(local, this.#keepLocal(bytes, from, length), length);
   }
 
-  addChunk(added: Chunk): void {
-    this.#addSegment(chunk, this.#chunks.push(added) - 1, added.used);
-  }
-
   // Replies.
 
   /** Takes the execution time of a part. Those of a multi-shard batch overlap, since all begin together. */
@@ -263,51 +199,41 @@ export class Batch {
     return shard >= 0 && this.replies[shard]!.hasBegun;
   }
 
-  /** Whether a listener's next reply is to a direct command, and waits for a log that is not sealed yet. */
-  awaitsSeal(client: number): boolean {
-    const segments = this.#segments;
-    const end = this.#clients[client * clientWords + 2]!;
-    const first = this.#clients[client * clientWords + 1]! + segmentWords;
-    for (let at = first; at < end && segments[at] === awaited; at += segmentWords) {
-      if (!this.replies[segments[at + 1]!]!.hasBegun) return true;
-    }
-    return false;
-  }
-
   giveTurn(client: number): void {
-    if (this.hasDirect && this.onlyShard === noShard) this.skip(client);
     this.#clients[client * clientWords + 3] = -1;
   }
 
   /** Whether all parts on which a client's further replies depend are among those for which `shards` holds 1. */
   dependsOnlyOn(client: number, shards: Uint8Array): boolean {
     const segments = this.#segments;
-    for (let at = this.#clients[client * clientWords + 1]!; at < this.#clients[client * clientWords + 2]!; at += segmentWords) {
-      const shard = segments[at] === awaited ? segments[at + 1]! : segments[at]!;
+    for (
+      let at = this.#clients[client * clientWords + 1]!;
+      at < this.#clients[client * clientWords + 2]!;
+      at += segmentWords
+    ) {
+      const shard = segments[at]!;
       if (shard >= 0 && shards[shard] === 0) return false;
     }
     return true;
   }
 
   /** Gives a client its replies, as far as they have come. With `isUnsaved` that to a write is not given. */
-  deliver(client: number, receiver: ChunkReceiver, isUnsaved: boolean): Progress {
+  deliver(client: number, receiver: Receiver, isUnsaved: boolean): Progress {
     const segments = this.#segments;
     const next = client * clientWords + 1;
     const end = this.#clients[next + 1]!;
     for (let at = this.#clients[next]!; at < end; this.#clients[next] = at += segmentWords) {
       const run = segments[at + 1]!;
-      if (segments[at]! < 0) {
-        if (segments[at] === local) receiver.append(this.#local, run, segments[at + 2]!);
-        else if (segments[at] === chunk) receiver.appendChunk(this.#chunks[run]!);
-        else if (segments[at] === ranked || !this.replies[run]!.hasBegun) return Progress.waiting;
-        else if (isUnsaved && segments[at + 2] === 1) return Progress.cut;
+      if (segments[at] === local) {
+        receiver.append(this.#local, run, segments[at + 2]!);
         continue;
       }
       const part = this.replies[segments[at]!]!;
       if (run >= part.endCount) return this.#deliverPiece(client, part, run, receiver);
       const flags = part.flagsOf(run);
       if ((flags & RunEnd.blocked) !== 0) return Progress.blocked;
-      if ((flags & RunEnd.cut) !== 0 || (isUnsaved && (flags & RunEnd.wrote) !== 0 && part.bytesOf(run) > 0)) return Progress.cut;
+      if ((flags & RunEnd.cut) !== 0 || (isUnsaved && (flags & RunEnd.wrote) !== 0 && part.bytesOf(run) > 0))
+        return Progress.cut;
       part.deliver(run, this.#delivered[client]!, receiver);
       this.#delivered[client] = 0;
     }
@@ -320,7 +246,7 @@ export class Batch {
     this.replies[this.#segments[at]!]!.deliver(this.#segments[at + 1]!, 0, receiver);
   }
 
-  /** Passes over the segment at which a client's replies were cut, or have waited for their turn. */
+  /** Passes over the segment at which a client's replies were cut. */
   skip(client: number): void {
     this.#clients[client * clientWords + 1]! += segmentWords;
     this.#delivered[client] = 0;
@@ -346,26 +272,42 @@ export class Batch {
   waitingBytes(client: number): number {
     if (!this.hasWaited) return 0;
     let bytes = -this.#delivered[client]!;
-    for (let at = this.#clients[client * clientWords + 1]!; at < this.#clients[client * clientWords + 2]!; at += segmentWords) {
+    for (
+      let at = this.#clients[client * clientWords + 1]!;
+      at < this.#clients[client * clientWords + 2]!;
+      at += segmentWords
+    ) {
       const shard = this.#segments[at]!;
-      if (shard !== awaited) bytes += shard < 0 ? this.#segments[at + 2]! : this.replies[shard]!.bytesOf(this.#segments[at + 1]!);
+      bytes += shard === local ? this.#segments[at + 2]! : this.replies[shard]!.bytesOf(this.#segments[at + 1]!);
     }
     return bytes;
   }
 
   /** Forgets everything. The parts have been taken away. */
   clear(): void {
-    this.isPrivate = this.#isCrossed = this.#hasCrossedWrites = this.hasNews = this.isDirty = this.hasWaited = this.isSaved = false;
-    this.commands = this.runs = this.size = this.traits = this.clientCount = this.round = this.#segmentEnd = this.#localBytes = 0;
-    this.needsShards = this.hasGatedDirect = false;
+    this.isPrivate =
+      this.#isCrossed =
+      this.#hasCrossedWrites =
+      this.hasNews =
+      this.isDirty =
+      this.hasWaited =
+      this.isSaved =
+        false;
+    this.commands =
+      this.runs =
+      this.size =
+      this.traits =
+      this.clientCount =
+      this.round =
+      this.#segmentEnd =
+      this.#localBytes =
+        0;
     this.verdict = Verdict.later;
     this.executedUs = this.savedUs = 0;
     this.onlyShard = anyShard;
     this.coordinator = this.unaskedFor = this.keptCount = -1;
     this.lent = undefined;
-    this.#directPlace = this.#markedPlace = Infinity;
     empty(this.shards);
-    empty(this.#chunks);
     if (this.#local.length > keptLocalBytes) this.#local = new Uint8Array(0);
   }
 

@@ -8,7 +8,6 @@ import { assert } from '../../base/assert.ts';
 import { maxLaneParts, pooledBatchesMax } from '../../base/capacities.ts';
 import { empty } from '../../base/empty.ts';
 import type { Control } from '../../channel/control.ts';
-import { placeBehind } from '../../channel/position.ts';
 import { PartState, requestWord, Trait } from '../../channel/records.ts';
 import type { Ring } from '../../channel/ring.ts';
 import { QueuedWrites } from '../../eviction/queued-writes.ts';
@@ -81,7 +80,7 @@ export class Batches {
     return this.hasRoom(shards[0]!);
   }
 
-  /** Whether a direct command of these shards would overtake one that was read before it, or find no room for its batch. */
+  /** Whether a direct command of these shards would overtake one that was read before it, or one that waits for room. */
   hasOpenRuns(shards: readonly number[]): boolean {
     for (let i = 0; i < shards.length; i++) if (this.hasOpenRunsIn(shards[i]!)) return true;
     return false;
@@ -108,7 +107,6 @@ export class Batches {
   /** The same for a command that needs the shard. */
   partForRun(batch: Batch, shard: number): PartBuilder {
     this.#hasOpenRuns[shard] = 1;
-    batch.needsShards = true;
     return this.partOf(batch, shard);
   }
 
@@ -162,7 +160,7 @@ export class Batches {
     const { shards } = batch;
     batch.current = -1;
     batch.unanswered = shards.length;
-    batch.isDirty = shards.length === 0 || batch.hasDirect;
+    batch.isDirty = shards.length === 0;
     this.#list(batch);
     if (batch.isMultiShard) this.#write(batch, batch.coordinator);
     for (let i = 0; i < shards.length; i++) if (shards[i] !== batch.coordinator) this.#write(batch, shards[i]!);
@@ -173,24 +171,6 @@ export class Batches {
     const ring = this.#rings[shard]!;
     ring.f64[(replies[shard]!.record + requestWord.place) >> 1] = place;
     ring.publish();
-  }
-
-  /** Closes a batch of direct commands, whose parts have their positions in the logs. No shard hears of it. */
-  complete(batch: Batch): void {
-    const { shards } = batch;
-    batch.current = -1;
-    batch.unanswered = shards.length;
-    batch.isDirty = true;
-    batch.place = placeBehind(this.#control.sequence.lastPlace);
-    for (let i = 0; i < shards.length; i++) {
-      const part = batch.replies[shards[i]!]!;
-      part.hasBegun = true;
-      part.isMarked = part.isSlow = false;
-      this.#dropBuilder(batch, shards[i]!);
-      this.answered(batch, shards[i]!);
-    }
-    this.queued.push(batch);
-    this.#control.wakeDoor(this.#door);
   }
 
   /** Has the door see to a shard's queue in this turn. */

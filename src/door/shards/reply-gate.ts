@@ -20,7 +20,9 @@ import type { LogControl } from '../../effects/log-control.ts';
 import { knownArgumentsMax } from '../../keyspace/keys-ahead.ts';
 import type { Request } from '../../protocol/request.ts';
 import type { DirectCommand } from '../../shard/direct-command.ts';
+import type { ReplyMark } from '../clients/reply-mark.ts';
 import type { Batch } from './batch.ts';
+import type { ReplyMarks } from './reply-marks.ts';
 import type { ShardMessage } from './reply-rings.ts';
 import { Verdict } from './reply-verdict.ts';
 import type { ShardLink } from './shard-link.ts';
@@ -36,8 +38,6 @@ export class ReplyGate {
   /** Called with a crossed batch that may have written, just before the horizon passes it. */
   onWhole: ((batch: Batch) => void) | undefined;
   wakeMain: () => void = () => this.#control.wakeDoor();
-  /** The place of the first direct command that counts only as a whole in the AOF, and whose batch is still open. */
-  openPlace = Infinity;
   /** What `countKept` has found: 1 for each shard whose part is in its file. */
   readonly keptShards: Uint8Array;
   readonly #door: number = 0;
@@ -46,7 +46,13 @@ export class ReplyGate {
   readonly #logControl: LogControl | undefined;
   readonly #clock: Pick<Clock, 'uptimeMs'>;
 
-  constructor(door: number, links: readonly ShardLink[], control: Control, logControl: LogControl | undefined, clock: Pick<Clock, 'uptimeMs'>) {
+  constructor(
+    door: number,
+    links: readonly ShardLink[],
+    control: Control,
+    logControl: LogControl | undefined,
+    clock: Pick<Clock, 'uptimeMs'>,
+  ) {
     this.#clock = clock;
     this.keptShards = new Uint8Array(links.length);
     this.#door = door;
@@ -92,6 +98,47 @@ export class ReplyGate {
     return this.#isKept(shard, rounds.slots.logPositionOf(entry)) && sequence.isSavedUpTo(rounds.slots.placeOf(entry));
   }
 
+  /** Closes the open marks, and stamps those that wait for replicas. */
+  closeMarks(marks: ReplyMarks): void {
+    const { all } = marks;
+    const { isOn } = this.#control.rounds;
+    let round = 0;
+    for (let i = marks.firstOpen; i < all.length; i++) {
+      const mark = all[i]!;
+      mark.isOpen = false;
+      // Replicas may be waiting for the node's own commands.
+      if (isOn && mark.isGated && !mark.session!.who.isInternal) mark.round = round ||= this.#stamp();
+    }
+    marks.firstOpen = all.length;
+  }
+
+  /** Judges the replies behind a closed mark. */
+  ofMark(mark: ReplyMark): Verdict {
+    const { messagePlace } = mark;
+    if (messagePlace >= 0 && messagePlace >= this.#control.sequence.horizon(Horizon.executed)) return Verdict.later;
+    mark.isSaved ||= this.#areLogsKept(mark) && this.#isBeforeHorizon(mark.loggedPlace);
+    const verdict = mark.isSaved ? Verdict.leaves : this.#ofUnsaved(mark.hasWritten);
+    return mark.round === 0 ? verdict : this.ofRound(mark.round, mark.firstPlace, verdict);
+  }
+
+  /** Whether a mark still holds the horizon, although its logs are saved. */
+  isNewlyWhole(mark: ReplyMark): boolean {
+    return mark.markedPlace !== Infinity && !mark.isOpen && this.#areLogsKept(mark);
+  }
+
+  #areLogsKept({ shards, positions }: ReplyMark): boolean {
+    for (let i = 0; i < shards.length; i++) if (!this.#isKept(shards[i]!, positions[i]!)) return false;
+    return true;
+  }
+
+  /** Judges replies that depend on effects which the files lack. */
+  #ofUnsaved(writes: boolean): Verdict {
+    if (this.#logControl!.error === 0) return Verdict.waits;
+    if (!writes) return this.#logControl!.areFilesTrusted ? Verdict.waits : Verdict.leaves;
+    // Rare: replies depend on writes that the disk has refused.
+    return Verdict.unsaved;
+  }
+
   /** Judges what has come of a batch. Messages from `newsHorizon` on have to wait. */
   ofBatch(batch: Batch, newsHorizon: number): Verdict {
     if (batch.awaitedNews > 0 || (batch.hasNews && batch.place >= newsHorizon)) return Verdict.later;
@@ -101,10 +148,8 @@ export class ReplyGate {
     if (this.#arePartsKept(batch) && this.#isBeforeHorizon(batch.place)) return Verdict.leaves;
     // BUSY tells nothing of the data, and the script that it is about may hold the horizon.
     if (this.#control.scripts.hasHeldUp && !hasBegunAnywhere(batch)) return Verdict.leaves;
-    if (this.#logControl!.error === 0) return Verdict.waits;
-    if (!writes) return this.#logControl!.areFilesTrusted ? Verdict.waits : Verdict.leaves;
-    // Rare: replies depend on writes that the disk has refused.
-    return batch.unanswered > 0 ? Verdict.later : Verdict.unsaved;
+    const verdict = this.#ofUnsaved(writes);
+    return verdict === Verdict.unsaved && batch.unanswered > 0 ? Verdict.later : verdict;
   }
 
   /** Counts the parts of a batch that are in their files. Returns -1 if its clients may have more to wait for than the files of their own shards. */
@@ -127,33 +172,39 @@ export class ReplyGate {
   /** Stamps what has come of a batch, unless a shard is in the middle of it: what that has written is not in the stream yet. */
   stampBatch(batch: Batch): void {
     if (batch.round !== 0 || isMidway(batch)) return;
-    const isRead = (batch.traits & Trait.writes) === 0 && !batch.hasGatedDirect;
+    const isRead = (batch.traits & Trait.writes) === 0;
     batch.round = (isRead ? this.#control.rounds.roundOfRead(batch.shards, this.#clock) : 0) || this.#stamp();
   }
 
   stampMessages(messages: readonly ShardMessage[]): void {
     let round = 0;
-    for (let i = 0; i < messages.length; i++) if (messages[i]!.round === 0) messages[i]!.round = round ||= this.#stamp();
+    for (let i = 0; i < messages.length; i++)
+      if (messages[i]!.round === 0) messages[i]!.round = round ||= this.#stamp();
   }
 
-  /** Judges by its round what the files let leave with `verdict`. */
-  ofRound(subject: Batch | ShardMessage, verdict: Verdict): Verdict {
+  /** Judges by its round what was executed from `place` on, and what the files let leave with `verdict`. */
+  ofRound(round: number, place: number, verdict: Verdict): Verdict {
     const { rounds } = this.#control;
     if (verdict === Verdict.waits || verdict === Verdict.later) return verdict;
-    if (!rounds.isReleased(subject.round)) return Verdict.uncommitted;
-    return rounds.isVoid('firstPlace' in subject ? subject.firstPlace : subject.place) ? Verdict.void : verdict;
+    if (!rounds.isReleased(round)) return Verdict.uncommitted;
+    return rounds.isVoid(place) ? Verdict.void : verdict;
   }
 
-  /** Moves this door's horizons behind those of its batches that are executed, and saved. */
-  moveHorizons(queued: readonly Batch[]): void {
+  /** Moves this door's horizons behind those of its batches and marks that are executed, and saved. */
+  moveHorizons(queued: readonly Batch[], marks: readonly ReplyMark[]): void {
     let executed = Infinity;
-    let saved = this.openPlace;
+    let saved = Infinity;
+    for (let i = 0; i < marks.length; i++) {
+      const mark = marks[i]!;
+      if (this.isNewlyWhole(mark)) mark.markedPlace = Infinity;
+      saved = Math.min(saved, mark.markedPlace);
+    }
     for (let i = queued.length - 1; i >= 0; i--) {
       const batch = queued[i]!;
       if (batch.isCrossed && batch.unanswered > 0) executed = batch.place;
       if (!batch.writesAcross || batch.isSaved) continue;
       batch.isSaved = this.#isWhole(batch);
-      if (!batch.isSaved) saved = Math.min(saved, batch.markedPlace);
+      if (!batch.isSaved) saved = Math.min(saved, batch.place);
     }
     const { sequence, doorCount, rounds } = this.#control;
     const door = this.#door;
@@ -168,7 +219,7 @@ export class ReplyGate {
       // So the main thread is woken once, for the stream and for the round. A private batch may be the node's own, which needs none.
       if (rounds.isOn && batch.round === 0 && !batch.isPrivate) isStamped = (batch.round = rounds.stamp()) !== 0;
     }
-    sequence.setHorizon(door, Horizon.executed, executed);
+    if (executed !== before) sequence.setHorizon(door, Horizon.executed, executed);
     sequence.setHorizon(door, Horizon.saved, saved);
     if (doorCount > 1) this.#control.wakeGatedDoors();
     if (isStamped || (door !== 0 && this.#links[0]!.effects?.streamNumber !== 0)) this.#wakeMain();
@@ -176,10 +227,13 @@ export class ReplyGate {
 
   /** Whether the files have all that the replies of a batch so far depend on. It is for assertions, and does not ask the policy, which may change. */
   isWritten({ shards, replies }: Batch): boolean {
-    return this.#logControl === undefined || shards.every((shard) => {
-      const { hasBegun, effectPosition } = replies[shard]!;
-      return !hasBegun || this.#links[shard]!.effects?.progress.isConsumed(effectPosition) !== false;
-    });
+    return (
+      this.#logControl === undefined ||
+      shards.every((shard) => {
+        const { hasBegun, effectPosition } = replies[shard]!;
+        return !hasBegun || this.#links[shard]!.effects?.progress.isConsumed(effectPosition) !== false;
+      })
+    );
   }
 
   /** Whether a batch has been saved since `moveHorizons` was called. */
@@ -217,19 +271,20 @@ export class ReplyGate {
   }
 
   #isBeforeHorizon(place: number): boolean {
-    return place < this.#control.sequence.horizon(Horizon.saved) || !this.isLogging();
+    return this.#control.sequence.isSavedUpTo(place) || !this.isLogging();
   }
 
   /** Whether effects go into files. Shards begin and end with that each at its own time. */
   isLogging(): boolean {
     if (this.#logControl === undefined) return false;
-    for (let shard = 0; shard < this.#links.length; shard++) if (this.#links[shard]!.effects?.words[LogWord.enabled] === 1) return true;
+    for (let shard = 0; shard < this.#links.length; shard++)
+      if (this.#links[shard]!.effects?.words[LogWord.enabled] === 1) return true;
     return false;
   }
 }
 
-function hasBegunAnywhere({ hasDirect, shards, replies }: Batch): boolean {
-  return hasDirect || shards.some((shard) => replies[shard]!.hasBegun);
+function hasBegunAnywhere({ shards, replies }: Batch): boolean {
+  return shards.some((shard) => replies[shard]!.hasBegun);
 }
 
 /** Whether a shard is in the middle of its part. */

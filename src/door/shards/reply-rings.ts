@@ -13,15 +13,17 @@ import type { DirectCommand } from '../../shard/direct-command.ts';
 import type { Batch } from './batch.ts';
 import type { Batches } from './batches.ts';
 import type { PartReplies } from './part-replies.ts';
+import type { SessionMark } from './reply-marks.ts';
 import { Verdict } from './reply-verdict.ts';
 
-/** What a shard has for a client beside the replies to a batch. With `batch` it stands for the replies to a client that gets push messages. */
+/** What a shard has for a client beside the replies to a batch. With `batch` or `mark` it stands for a listener's replies. */
 export interface ShardMessage {
   /** A ReplyKind. */
   readonly kind: number;
   /** Defined if the entry is the door's own. */
   readonly step: (() => void) | undefined;
   readonly batch: Batch | undefined;
+  readonly mark: SessionMark | undefined;
   /** The client's position, or its index in `batch`. */
   readonly connection: number;
   readonly run: number;
@@ -93,16 +95,16 @@ export class ReplyRings {
   addStep(rank: number, step: () => void): void {
     const { messages } = this;
     messages.splice(messages.findLastIndex((message) => message.rank <= rank) + 1, 0, {
-      kind: ReplyKind.step, step, batch: undefined, connection: -1, run: 0, place: 0, rank, ticket: 0,
+      kind: ReplyKind.step, step, batch: undefined, mark: undefined, connection: -1, run: 0, place: 0, rank, ticket: 0,
       shard: 0, effectPosition: 0, round: -1, bytes: this.#slab, words: this.#slabWords, offset: 0, length: 0,
     });
   }
 
-  /** Adds the entry for the reply to a listener's direct command, which waits in an open batch as its last client's. */
-  addDirectListener(batch: Batch, { number, place, rank, ticket }: DirectCommand): void {
+  /** Adds the entry for the replies to a listener's hold, which wait behind its mark. */
+  addDirectListener(mark: SessionMark, { number, place, rank, ticket }: DirectCommand): void {
     const { messages } = this;
     const entry: ShardMessage = {
-      kind: ReplyKind.replies, step: undefined, batch, connection: batch.clientCount - 1, run: number, place, rank,
+      kind: ReplyKind.replies, step: undefined, batch: undefined, mark, connection: -1, run: number, place, rank,
       ticket, shard: 0, effectPosition: 0, round: -1, bytes: this.#slab, words: this.#slabWords, offset: 0, length: 0,
     };
     let at = messages.length;
@@ -149,7 +151,7 @@ export class ReplyRings {
     for (let i = 0; i < listeners.length; i += 2) {
       if (batch.positionOf(listeners[i]!) < 0) continue;
       this.messages.push({
-        kind: ReplyKind.replies, step: undefined, batch, connection: listeners[i]!, run: listeners[i + 1]!,
+        kind: ReplyKind.replies, step: undefined, batch, mark: undefined, connection: listeners[i]!, run: listeners[i + 1]!,
         place: batch.place, rank: f64[(index + replyWord.rank) >> 1]!, ticket: i32[index + replyWord.ticket]!,
         shard, effectPosition: 0, round: -1, bytes: this.#slab, words: this.#slabWords, offset: 0, length: 0,
       });
@@ -173,7 +175,8 @@ export class ReplyRings {
     }
     copyBytes(this.#slab, to, u8, from, lastBytes);
     this.messages.push({
-      kind, step: undefined, batch: undefined, connection: i32[index + replyWord.connection]!, run: i32[index + replyWord.run]!,
+      kind, step: undefined, batch: undefined, mark: undefined,
+      connection: i32[index + replyWord.connection]!, run: i32[index + replyWord.run]!,
       place: f64[(index + replyWord.place) >> 1]!, rank: f64[(index + replyWord.rank) >> 1]!, ticket: i32[index + replyWord.ticket]!,
       shard, effectPosition: i32[index + replyWord.effectPosition]!, round: 0, bytes: this.#slab, words: this.#slabWords, offset, length,
     });
@@ -200,5 +203,6 @@ export class ReplyRings {
 /** Messages of a batch are ordered by its runs, and a run's replies come first. What a shard does between two batches keeps the order in which it has come. */
 function inOrder(a: ShardMessage, b: ShardMessage): number {
   return comparePositions(a.rank, a.ticket, b.rank, b.ticket) ||
-    (isPlaceOfBatch(a.place) ? distance(a.run, b.run) : 0) || Number(a.batch === undefined) - Number(b.batch === undefined);
+    (isPlaceOfBatch(a.place) ? distance(a.run, b.run) : 0) ||
+    Number(a.kind !== ReplyKind.replies) - Number(b.kind !== ReplyKind.replies);
 }

@@ -24,9 +24,11 @@ import { Shard } from '../../shard/shard.ts';
 import type { NumberedOrder } from '../../shard/shard-orders.ts';
 import type { ShardParts } from '../../shard/shard-parts.ts';
 import { memoryGuardOf } from '../../shard/shard-visits.ts';
-import { anyShard, type Batch, noShard } from './batch.ts';
+import type { ReplyMark } from '../clients/reply-mark.ts';
+import { anyShard, type Batch } from './batch.ts';
 import { Batches } from './batches.ts';
 import { ReplyGate } from './reply-gate.ts';
+import { ReplyMarks } from './reply-marks.ts';
 import { ReplyRings } from './reply-rings.ts';
 import type { ShardLink } from './shard-link.ts';
 import { isShortPart } from './short-work.ts';
@@ -53,6 +55,7 @@ export class ShardLinks {
   readonly control: Control;
   readonly clock: ShardLinksParts['clock'];
   readonly batches: Batches;
+  readonly marks = new ReplyMarks();
   readonly replies: ReplyRings;
   readonly gate: ReplyGate;
   /** These are absent where workers execute everything. */
@@ -65,6 +68,8 @@ export class ShardLinks {
   hasPipelines = false;
   /** The execution time of direct commands, since the timer of requests last set it to 0. */
   directUs = 0;
+  /** Whether some request is being timed, so that the time of the AOF's writes is wanted. */
+  timesWrites = false;
 
   readonly #links: readonly ShardLink[];
   readonly #runner: Runner | undefined;
@@ -86,11 +91,20 @@ export class ShardLinks {
     this.#links = links;
     this.control = control;
     this.clock = clock;
-    this.batches = new Batches(door, control, links.map(({ requests }) => requests));
-    this.replies = new ReplyRings(door, control, links.map(({ replies }) => replies), this.batches);
+    this.batches = new Batches(
+      door,
+      control,
+      links.map(({ requests }) => requests),
+    );
+    this.replies = new ReplyRings(
+      door,
+      control,
+      links.map(({ replies }) => replies),
+      this.batches,
+    );
     this.gate = new ReplyGate(door, links, control, logControl, clock);
     this.loads = new Uint8Array(links.length);
-    const deferred = this.#deferred = new DeferredCalls(control, door);
+    const deferred = (this.#deferred = new DeferredCalls(control, door));
     this.gate.wakeMain = () => deferred.wakeNow(0);
     if (partsOf === undefined) return;
     const onFullReplies = (): void => {
@@ -101,10 +115,10 @@ export class ShardLinks {
     parts[0]!.taps.deferred = deferred;
     const shards = links.map((): Shard | undefined => undefined);
     const make = (index: number): Shard => new Shard({ ...parts[index]! }, memory);
-    const shardAt = (index: number): Shard => shards[index] ??= make(index);
+    const shardAt = (index: number): Shard => (shards[index] ??= make(index));
     const attend = (shard: number): void => this.batches.attend(shard);
     const holds = (shard: number): boolean => this.direct!.locks.held.includes(shard);
-    const memory = this.memory = memoryGuardOf(parts[0]!, shardAt, { effectBytesMin, attend, holds });
+    const memory = (this.memory = memoryGuardOf(parts[0]!, shardAt, { effectBytesMin, attend, holds }));
     const moving = make(0);
     const aloneAt = (index: number): Shard => moving.moveTo(parts[index]!);
     this.#runner = new Runner({ control, deferred, shardAt, aloneAt, isShort: isShortPart });
@@ -130,7 +144,8 @@ export class ShardLinks {
         replies.release();
         makeMoreRoom?.();
         control.wakeDoor(door);
-        for (const [shard, isUnattended] of batches.unattended.entries()) if (isUnattended === 1) control.wakeShard(shard);
+        for (const [shard, isUnattended] of batches.unattended.entries())
+          if (isUnattended === 1) control.wakeShard(shard);
       },
     };
   }
@@ -148,9 +163,18 @@ export class ShardLinks {
     return this.batches.hasUnattended || !this.#deferred.isEmpty || this.#shared.length > 0 || this.#private.length > 0;
   }
 
-  /** Whether direct commands have left something for the end of the turn, or upkeep is due at this uptime. */
-  needsTurn({ uptimeMs }: { readonly uptimeMs: number }): boolean {
-    if (this.hasUnpublished) return true;
+  /** Whether direct commands have left more for the end of the turn than to write the AOF and lift their marks. */
+  needsTurn(now: { readonly uptimeMs: number }): boolean {
+    const { marks, batches } = this;
+    if (this.#isUpkeepDue(now) || batches.hasUnattended || this.#shared.length + this.#private.length > 0) return true;
+    if (!marks.hasOpen) return !this.#deferred.isEmpty;
+    // A door that waits for the files would wake itself by writing them. The main thread has to take the stream.
+    const isWaiting = marks.firstOpen + batches.queued.length + this.replies.messages.length > 0;
+    const takesStream = this.door === 0 && this.#logs[0]!.streamNumber !== 0;
+    return isWaiting || takesStream || this.#deferred.hasWakeUps || this.control.rounds.isOn;
+  }
+
+  #isUpkeepDue({ uptimeMs }: { readonly uptimeMs: number }): boolean {
     // With `?.` V8 would box the time.
     const isDue = this.#upkeep !== undefined && uptimeMs >= this.#upkeep.dueMs;
     return this.#hasExecuted && (isDue || (this.control.memory.isLimited && this.direct?.mayHaveGrown === true));
@@ -158,7 +182,7 @@ export class ShardLinks {
 
   /** Whether there is so much that shards should begin before the door reads further clients. */
   get hasEnough(): boolean {
-    const shared = this.#newest[anyShard - noShard];
+    const shared = this.#newest[0];
     return this.#private.length >= privateBatchesMax || (shared !== undefined && isLarge(shared));
   }
 
@@ -175,7 +199,11 @@ export class ShardLinks {
     this.#knowsBusy = true;
     this.hasLoads = false;
     for (let shard = 0; shard < this.count; shard++) {
-      this.loads[shard] = this.#isBusyNow(shard) ? Load.busy : this.control.locks.mayBeSlow(shard) ? Load.mayBeSlow : Load.none;
+      this.loads[shard] = this.#isBusyNow(shard)
+        ? Load.busy
+        : this.control.locks.mayBeSlow(shard)
+          ? Load.mayBeSlow
+          : Load.none;
       this.hasLoads ||= this.loads[shard] !== Load.none;
     }
   }
@@ -215,14 +243,12 @@ export class ShardLinks {
 
   /** Returns the shared batch for a client that has none. With `onlyShard` it has nothing for other shards. */
   sharedBatch(onlyShard = anyShard): Batch {
-    const kind = onlyShard - noShard;
+    const kind = onlyShard - anyShard;
     const newest = this.#newest[kind];
     if (newest !== undefined && !isLarge(newest)) return newest;
     const batch = this.batches.open();
     batch.onlyShard = onlyShard;
-    // A batch without runs can be completed unless another is queued before it.
-    if (onlyShard === noShard) this.#shared.unshift(batch);
-    else this.#shared.push(batch);
+    this.#shared.push(batch);
     return (this.#newest[kind] = batch);
   }
 
@@ -239,10 +265,16 @@ export class ShardLinks {
     this.#hasExecuted = true;
   }
 
+  /** Has a mark wait for all that is sealed in a shard's log. This turn writes that, unless another thread does. */
+  awaitLog(mark: ReplyMark, shard: number): void {
+    const log = this.#logs[shard]!;
+    mark.awaitLog(shard, log.words[LogWord.written]!);
+    this.#deferred.write(log);
+  }
+
   /** Gives the open batches their places, so that whatever is sent next comes behind them. */
   enqueue(): void {
     this.#knowsBusy = this.hasPipelines = false;
-    this.gate.openPlace = Infinity;
     empty(this.#newest);
     for (let i = 0; i < this.#shared.length; i++) this.batches.enqueue(this.#shared[i]!);
     for (let i = 0; i < this.#private.length; i++) this.batches.enqueue(this.#private[i]!);
@@ -269,39 +301,19 @@ export class ShardLinks {
     const { queued } = this.batches;
     const firstNew = queued.length;
     this.runQueues();
-    if (this.#completeAll(this.#shared)) this.#completeAll(this.#private);
-    this.enqueue();
+    if (this.#shared.length + this.#private.length > 0) this.enqueue();
+    this.#knowsBusy = this.hasPipelines = false;
     this.runQueues();
     const keepsDoors = isAheadOfStamps && this.control.rounds.isOn;
-    if (!this.#deferred.hasWrites) return this.#deferred.flush(keepsDoors);
+    if (!this.#deferred.hasWrites || (!this.timesWrites && firstNew === queued.length)) {
+      return this.#deferred.flush(keepsDoors);
+    }
     const fromMs = this.clock.uptimeMs();
     this.#deferred.flush(keepsDoors);
     const savedUs = ((this.clock.uptimeMs() - fromMs) * 1000) | 0;
+    const { all, firstOpen } = this.marks;
     for (let i = firstNew; i < queued.length; i++) queued[i]!.savedUs += savedUs;
-  }
-
-  /** Completes open batches of direct commands, up to one that has to be queued. Returns whether none is left. */
-  #completeAll(open: Batch[]): boolean {
-    while (open.length > 0 && this.#sealLogs(open[0]!)) this.batches.complete(open.shift()!);
-    return open.length === 0;
-  }
-
-  /**
-   * Publishes the effects for which a batch of direct commands waits. Returns false if the batch has to be queued:
-   * it has other commands too, or slow work has taken one of its shards.
-   */
-  #sealLogs({ needsShards, hasDirect, shards, replies }: Batch): boolean {
-    if (needsShards || !hasDirect) return false;
-    const { locks } = this.direct!;
-    for (let i = 0; i < shards.length; i++) {
-      const log = this.#logs[shards[i]!]!;
-      // Rare: slow work takes a shard between a direct write and the end of its turn.
-      if (!locks.lockOne(shards[i]!)) return false;
-      this.#deferred.seal(log);
-      replies[shards[i]!]!.effectPosition = log.words[LogWord.head]!;
-      locks.unlockAll();
-    }
-    return true;
+    for (let i = firstOpen; i < all.length; i++) all[i]!.savedUs += savedUs;
   }
 
   /** Executes the parts that this door has queued, or leaves them to the holders of their shards. */
@@ -355,13 +367,14 @@ export class ShardLinks {
     this.enqueue();
     const batch = this.privateBatch();
     let nextShard = 0;
-    const sendRest = (): void => orders.forEach((order, shard) => {
-      if (shard < nextShard) return;
-      const part = this.batches.partOf(batch, shard);
-      this.#links[shard]!.port.postMessage(order);
-      part.traits = Trait.order | Trait.slow | Trait.behindLongWrites;
-      nextShard = shard + 1;
-    });
+    const sendRest = (): void =>
+      orders.forEach((order, shard) => {
+        if (shard < nextShard) return;
+        const part = this.batches.partOf(batch, shard);
+        this.#links[shard]!.port.postMessage(order);
+        part.traits = Trait.order | Trait.slow | Trait.behindLongWrites;
+        nextShard = shard + 1;
+      });
     try {
       sendRest();
     } catch (error) {
@@ -370,7 +383,8 @@ export class ShardLinks {
     } finally {
       this.enqueue();
       // This may be in the middle of a client's command, where nothing is executed.
-      for (let shard = 0; shard < this.count; shard++) if (this.control.sequence.first(shard) >= 0) this.control.wakeShard(shard);
+      for (let shard = 0; shard < this.count; shard++)
+        if (this.control.sequence.first(shard) >= 0) this.control.wakeShard(shard);
     }
   }
 

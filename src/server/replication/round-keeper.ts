@@ -114,7 +114,8 @@ export class RoundKeeper {
     const { door, pool: { control } } = this.#host;
     assert(!this.#rounds.isReleased(round), 'rounds are released once and in order');
     this.#rounds.release(round);
-    if (door.links.batches.queued.length + door.links.replies.messages.length > 0) door.planTurn();
+    const { batches, marks, replies } = door.links;
+    if (batches.queued.length + marks.all.length + replies.messages.length > 0) door.planTurn();
     control.wakeGatedDoors();
     while (this.#waiting.length > 0 && this.#rounds.isReleased(this.#waiting[0]!.round)) this.#waiting.shift()!.resolve();
   }

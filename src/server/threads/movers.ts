@@ -74,7 +74,8 @@ export class Movers {
   /** Whether the door has no client, and nothing under way. */
   isIdle(): boolean {
     const { sessions, links } = this.#parts.door;
-    return this.isDrained() && [...sessions].length + sessions.departures.count + links.batches.queued.length === 0;
+    if (!this.isDrained()) return false;
+    return [...sessions].length + sessions.departures.count + links.batches.queued.length + links.marks.all.length === 0;
   }
 
   /** Sends the clients that are ready through a port. `isStill`: no shard executes, and the other door is drained. */
@@ -158,7 +159,7 @@ function needsStillShards({ listens, wait }: Session): boolean {
 /** Whether the client has all its replies, but for that of a command which waits for keys. */
 function isReady({ connection, replies, wait, modes }: Session): boolean {
   const isAnswered = wait.reason === Wait.keys ? replies.isBlocked && replies.owed === 1 : wait.reason === Wait.nothing && replies.isSettled && replies.owed === 0;
-  return isAnswered && replies.batch === undefined && !modes.hasPassingMode && (connection as MovableConnection).isQuiet;
+  return isAnswered && !replies.areUnderWay && !modes.hasPassingMode && (connection as MovableConnection).isQuiet;
 }
 
 function stateOf(session: Session) {

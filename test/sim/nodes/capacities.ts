@@ -56,6 +56,7 @@ const small: Record<Exclude<keyof Capacities, keyof typeof reserves>, readonly n
   sharedBytesMax: [100, 4 * kb],
   privateBatchesMax: [1, 2],
   pooledBatchesMax: [0, 2],
+  pooledMarksMax: [0, 2],
   keptLocalBytes: [0, 256],
   slabBytes: [64, kb],
   sharedArgcMax: [3, 8],

@@ -67,5 +67,5 @@ it('a read goes to a worker once its value has become large', async () => {
   await rig.drain();
   one.send('GET a');
   await rig.settle();
-  expect([one.received.length, one.session.replies.hasQueued]).toEqual(['$-1\r\n'.length, true]);
+  expect([one.received.length, one.session.replies.batch !== undefined]).toEqual(['$-1\r\n'.length, true]);
 });

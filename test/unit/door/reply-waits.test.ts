@@ -68,7 +68,7 @@ it('a queued read over several shards waits for the logs of all, even between tw
     rig.door.deliveries.deliverAll();
   });
   const reader = rig.connect();
-  reader.session.replies.hasQueued = true;
+  vi.spyOn(reader.session.replies, 'takesDirect', 'get').mockReturnValue(false);
   reader.send(`MGET ${a} ${b}`);
   await rig.drain();
   expect([ends.mock.calls.length, reader.received]).toEqual([2, '']);
