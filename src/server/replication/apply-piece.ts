@@ -21,7 +21,11 @@ export function applyPiece(host: Surroundings, client: ReplayClient, piece: Piec
   // Values may name keys of other shards, as those of time series do.
   const hasLinks = host.pool.control.settings[Setting.linksCrossSlots] === 1;
   if (routing !== undefined && client.takesRoutings && !(hasLinks && (routing.flags & followsLinks) !== 0)) {
-    return applyRouted(host, client, routing, bytes);
+    if (!routing.isSmall) return applyRouted(host, client, routing, bytes);
+    if (client.executeAsOne(routing, bytes, memory)) {
+      countUnexecuted(host, client, routing);
+      return client.settled();
+    }
   }
   routing?.clear();
   const { byteOffset, length } = bytes;
@@ -29,13 +33,13 @@ export function applyPiece(host: Surroundings, client: ReplayClient, piece: Piec
   return inSlices(bytes, parsedBytesMax, (slice) => client.feedInTurn(slice));
 }
 
-async function applyRouted(
-  { pool, stats }: Surroundings,
-  client: ReplayClient,
-  routing: Routing,
-  bytes: Uint8Array,
-): Promise<void> {
+async function applyRouted(host: Surroundings, client: ReplayClient, routing: Routing, bytes: Uint8Array): Promise<void> {
   await client.feedRouted(routing, bytes);
+  countUnexecuted(host, client, routing);
+}
+
+/** Counts the SELECT, MULTI and EXEC of a piece, which no shard has seen, and clears its index. */
+function countUnexecuted({ pool, stats }: Surroundings, client: ReplayClient, routing: Routing): void {
   if (!client.isPrimary) return routing.clear();
   stats.countCalls(selectId, routing.selects, 0);
   // A member of a group counts MULTI and EXEC when its clients send them.

@@ -26,6 +26,8 @@ export class Routing {
   /** How many of each the piece has. No shard sees SELECT, MULTI and EXEC. */
   selects = 0;
   transactions = 0;
+  /** Whether the piece is too small to be worth waking the workers (piece-request.ts). */
+  isSmall = false;
   /** The CommandFlag bits of all commands. */
   flags = 0;
   /** The number of commands, and the word at which the next one's entry begins. */

@@ -154,8 +154,8 @@ export class StreamRouter implements Router<Routing> {
       routing.count = this.#transaction;
       ({ db: this.#db, inRow: this.#inRow, selects: routing.selects, end: routing.end, isRoutable: this.#isRoutable } = this.#before);
     }
-    const isShort = this.#inRow < this.#commandsMin && length < this.#bytesMin;
-    if (!this.#isRoutable || this.#inRow === 0 || isShort) return undefined;
+    if (!this.#isRoutable || this.#inRow === 0) return undefined;
+    routing.isSmall = this.#inRow < this.#commandsMin && length < this.#bytesMin;
     routing.db = this.#db;
     this.#routing = this.#other;
     return (this.#other = routing);

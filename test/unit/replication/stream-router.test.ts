@@ -20,7 +20,7 @@ function piecesOf(...parts: readonly (readonly string[])[]): string[] {
     stream.push(Buffer.concat(lines.map(command)));
     for (let piece = stream.next(); piece !== undefined; piece = stream.next()) {
       const count = Buffer.from(piece.bytes).toString('latin1').split('*').length - 1;
-      pieces.push(piece.routing === undefined ? `door ${count}` : `workers ${count} in ${piece.routing.db}`);
+      pieces.push(piece.routing?.isSmall !== false ? `door ${count}` : `workers ${count} in ${piece.routing.db}`);
     }
     return pieces;
   });

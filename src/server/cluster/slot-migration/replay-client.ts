@@ -7,6 +7,7 @@ import type { Socket } from 'node:net';
 import type { Door } from '../../../door/door.ts';
 import type { Session } from '../../../door/clients/session.ts';
 import { addressesOf } from '../../../socket/peer-address.ts';
+import { PieceRequest } from '../../replication/piece-request.ts';
 import type { Routing } from '../../replication/routing.ts';
 import type { SocketAddress } from '../../doors/reply-sink.ts';
 import { ReplayConnection } from './replay-connection.ts';
@@ -19,6 +20,7 @@ export class ReplayClient {
   readonly #door: Door;
   readonly #session: Session;
   readonly #connection: ReplayConnection;
+  readonly #piece = new PieceRequest();
   /** The text of the first error that ends the feeding. */
   #failure = '';
   /** Called when the client is closed, by whomever. */
@@ -56,11 +58,33 @@ export class ReplayClient {
    */
   feedInTurn(bytes: Uint8Array, start = 0, end = bytes.length): Promise<void> | undefined {
     this.#door.receiveInTurn(this.#session, bytes, start, end);
+    return this.settled();
+  }
+
+  /**
+   * Executes commands that have an index under one hold, in this thread. `settled` has to follow. Returns false if
+   * nothing was executed: they are no short work, a shard is busy, or a blocked client has to see each of them.
+   */
+  executeAsOne(routing: Routing, bytes: Uint8Array, memory: Uint8Array): boolean {
+    const [door, session, piece] = [this.#door, this.#session, this.#piece];
+    const { modes } = session;
+    const { db } = modes;
+    piece.fill(routing, bytes, memory, door.shardCount);
+    modes.db = piece.db;
+    const isExecuted = door.executeInTurn(session, piece.request, piece.shards);
+    piece.request.release();
+    modes.db = isExecuted ? routing.db : db;
+    if (isExecuted) session.commandCount += routing.count + routing.selects + routing.transactions * 2;
+    return isExecuted;
+  }
+
+  /** Returns undefined if all commands so far are executed and saved, and else a promise as `feedInTurn` does. */
+  settled(): Promise<void> | undefined {
     const hasFailed = this.#failure !== '' || this.#door.writeRefusal !== '' || this.isClosed;
     return this.#isSettled && !hasFailed ? undefined : this.#settle();
   }
 
-  /** Whether `feedRouted` may be used now. Monitors have to be shown each command by the door. */
+  /** Whether commands that have an index may bypass the dispatcher now. Monitors have to be shown each command by the door. */
   get takesRoutings(): boolean {
     return !this.#door.monitors.areSome && this.#door.links.batches.takesWordsEverywhere;
   }
