@@ -1,10 +1,11 @@
 /**
- * Hands clients the replies that may leave, and what shards have others told. Each mark is judged by itself. Batches are
- * gone through in the order of their places. Within one, each client gets its replies as far as they have come.
+ * Hands clients the replies that may leave, and what shards have others told. Each mark is judged by itself. Batches
+ * are gone through in the order of their places. Within one, each client gets its replies as far as they have come.
  *
- * A listener is a client that gets push messages. All that it is sent, and each change of what it listens to, is an entry of one ordered list:
- * a message of a shard, the listener's replies from a hold or a batch, or a step of the door itself. Messages have the same order in all doors
- * (channel/position.ts). So a cache never sees a write before it has been told of an earlier one.
+ * A listener is a client that gets push messages. All that it is sent, and each change of what it listens to, is an
+ * entry of one ordered list: a message of a shard, the listener's replies from a hold or a batch, or a step of the door
+ * itself. Messages have the same order in all doors (channel/position.ts). So a cache never sees a write before it has
+ * been told of an earlier one.
  */
 import { assert, assertsAll } from '../base/assert.ts';
 import { slabBytes } from '../base/capacities.ts';

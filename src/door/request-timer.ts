@@ -2,7 +2,8 @@
  * Times requests from their arrival to the end of the turn that writes their replies, and splits that time by what they have waited for.
  *
  * A door times about 250 requests a second, drawn at random, and each stands for those that were skipped. A stall holds up only one request of
- * each client, which a sample would mostly miss. So every tick also looks for batches and marks that are overdue, and counts all their clients.
+ * each client, which a sample would mostly miss. So every tick also looks for batches and marks that are overdue, and
+ * counts all their clients.
  */
 import { Random } from '../base/random.ts';
 import { Cause } from '../base/wait-causes.ts';
@@ -132,8 +133,9 @@ export class RequestTimer {
   }
 
   #timeIfOverdue(batch: Batch): void {
+    const { sessions } = this.#parts;
     let session: Session | undefined;
-    for (let client = 0; client < batch.clientCount; client++) session ??= this.#parts.sessions.at(batch.positionOf(client));
+    for (let client = 0; client < batch.clientCount; client++) session ??= sessions.at(batch.positionOf(client));
     if (session?.replies.batch !== batch || this.#ageMs(session) < overdueMs) return;
     this.#overduePlace = batch.place;
     this.#countAll(session, batch.clientsLeft, [batch]);

@@ -80,7 +80,7 @@ export class Batches {
     return this.hasRoom(shards[0]!);
   }
 
-  /** Whether a direct command of these shards would overtake one that was read before it, or one that waits for room. */
+  /** Whether a direct command of these shards would overtake one that was read before it, or waits for room. */
   hasOpenRuns(shards: readonly number[]): boolean {
     for (let i = 0; i < shards.length; i++) if (this.hasOpenRunsIn(shards[i]!)) return true;
     return false;

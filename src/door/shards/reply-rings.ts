@@ -16,7 +16,7 @@ import type { PartReplies } from './part-replies.ts';
 import type { SessionMark } from './reply-marks.ts';
 import { Verdict } from './reply-verdict.ts';
 
-/** What a shard has for a client beside the replies to a batch. With `batch` or `mark` it stands for a listener's replies. */
+/** What a shard has for a client beside replies. With `batch` or `mark` it stands for a listener's replies. */
 export interface ShardMessage {
   /** A ReplyKind. */
   readonly kind: number;
@@ -151,7 +151,8 @@ export class ReplyRings {
     for (let i = 0; i < listeners.length; i += 2) {
       if (batch.positionOf(listeners[i]!) < 0) continue;
       this.messages.push({
-        kind: ReplyKind.replies, step: undefined, batch, mark: undefined, connection: listeners[i]!, run: listeners[i + 1]!,
+        kind: ReplyKind.replies, step: undefined, batch, mark: undefined,
+        connection: listeners[i]!, run: listeners[i + 1]!,
         place: batch.place, rank: f64[(index + replyWord.rank) >> 1]!, ticket: i32[index + replyWord.ticket]!,
         shard, effectPosition: 0, round: -1, bytes: this.#slab, words: this.#slabWords, offset: 0, length: 0,
       });

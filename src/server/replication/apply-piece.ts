@@ -33,7 +33,12 @@ export function applyPiece(host: Surroundings, client: ReplayClient, piece: Piec
   return inSlices(bytes, parsedBytesMax, (slice) => client.feedInTurn(slice));
 }
 
-async function applyRouted(host: Surroundings, client: ReplayClient, routing: Routing, bytes: Uint8Array): Promise<void> {
+async function applyRouted(
+  host: Surroundings,
+  client: ReplayClient,
+  routing: Routing,
+  bytes: Uint8Array,
+): Promise<void> {
   await client.feedRouted(routing, bytes);
   countUnexecuted(host, client, routing);
 }

@@ -74,8 +74,8 @@ export class Movers {
   /** Whether the door has no client, and nothing under way. */
   isIdle(): boolean {
     const { sessions, links } = this.#parts.door;
-    if (!this.isDrained()) return false;
-    return [...sessions].length + sessions.departures.count + links.batches.queued.length + links.marks.all.length === 0;
+    const isEmpty = this.isDrained() && [...sessions].length + sessions.departures.count === 0;
+    return isEmpty && links.batches.queued.length + links.marks.all.length === 0;
   }
 
   /** Sends the clients that are ready through a port. `isStill`: no shard executes, and the other door is drained. */

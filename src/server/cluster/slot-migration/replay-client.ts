@@ -84,7 +84,7 @@ export class ReplayClient {
     return this.#isSettled && !hasFailed ? undefined : this.#settle();
   }
 
-  /** Whether commands that have an index may bypass the dispatcher now. Monitors have to be shown each command by the door. */
+  /** Whether commands with an index may bypass the dispatcher now. Monitors have to be shown each by the door. */
   get takesRoutings(): boolean {
     return !this.#door.monitors.areSome && this.#door.links.batches.takesWordsEverywhere;
   }
