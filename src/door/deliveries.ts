@@ -376,7 +376,7 @@ export class Deliveries {
     const { sessions, services, keyWaits, attempt, agenda } = this.#parts;
     if (assertsAll) assert(rank >= this.#deliveredRank, 'no message comes that belongs before one which has left');
     this.#deliveredRank = rank;
-    if (mark !== undefined) return this.#release(mark);
+    if (mark !== undefined) return this.#release(mark as SessionMark);
     if (batch !== undefined) {
       batch.giveTurn(connection);
       return this.#deliverReplies(batch, connection);

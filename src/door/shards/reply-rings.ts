@@ -10,10 +10,10 @@ import { comparePositions, distance, isPlaceOfBatch } from '../../channel/positi
 import { ReplyFlag, ReplyKind, replyWord } from '../../channel/records.ts';
 import type { Ring } from '../../channel/ring.ts';
 import type { DirectCommand } from '../../shard/direct-command.ts';
+import type { ReplyMark } from '../clients/reply-mark.ts';
 import type { Batch } from './batch.ts';
 import type { Batches } from './batches.ts';
 import type { PartReplies } from './part-replies.ts';
-import type { SessionMark } from './reply-marks.ts';
 import { Verdict } from './reply-verdict.ts';
 
 /** What a shard has for a client beside replies. With `batch` or `mark` it stands for a listener's replies. */
@@ -23,7 +23,7 @@ export interface ShardMessage {
   /** Defined if the entry is the door's own. */
   readonly step: (() => void) | undefined;
   readonly batch: Batch | undefined;
-  readonly mark: SessionMark | undefined;
+  readonly mark: ReplyMark | undefined;
   /** The client's position, or its index in `batch`. */
   readonly connection: number;
   readonly run: number;
@@ -101,7 +101,7 @@ export class ReplyRings {
   }
 
   /** Adds the entry for the replies to a listener's hold, which wait behind its mark. */
-  addDirectListener(mark: SessionMark, { number, place, rank, ticket }: DirectCommand): void {
+  addDirectListener(mark: ReplyMark, { number, place, rank, ticket }: DirectCommand): void {
     const { messages } = this;
     const entry: ShardMessage = {
       kind: ReplyKind.replies, step: undefined, batch: undefined, mark, connection: -1, run: number, place, rank,
