@@ -114,6 +114,27 @@ export class Deliveries {
     this.#asEntry(this.#deliverEntries);
   }
 
+  /** Does as `deliverAll` does where only marks wait. `deliverAll` has to follow if some are left. */
+  deliverMarks(): void {
+    this.#asEntry(this.#deliverMarks);
+  }
+
+  readonly #deliverMarks = (): void => {
+    const { batches, marks, gate } = this.#parts.links;
+    gate.closeMarks(marks);
+    gate.moveHorizons(batches.queued, marks.all);
+    this.#liftMarks();
+    marks.retire();
+  };
+
+  #liftMarks(): void {
+    const { marks } = this.#parts.links;
+    for (let i = 0; i < marks.firstOpen; i++) {
+      const mark = marks.all[i]!;
+      if (mark.session !== undefined && this.#judgeMark(mark) && !mark.isRanked) this.#release(mark);
+    }
+  }
+
   #asEntry(action: () => void): void {
     const wasAtEntry = this.#isAtEntry;
     this.#isAtEntry = true;
@@ -177,10 +198,7 @@ export class Deliveries {
     // Whatever belongs before the messages that are below the horizon is in the rings by now. What comes only with this look waits for the next.
     if (messages.length > 0) this.#horizon = Math.min(this.#horizon, this.#take());
     if (control.rounds.isOn) gate.stampMessages(messages);
-    for (let i = 0; i < marks.firstOpen; i++) {
-      const mark = marks.all[i]!;
-      if (mark.session !== undefined && this.#judgeMark(mark) && !mark.isRanked) this.#release(mark);
-    }
+    this.#liftMarks();
     let isGated = false;
     for (let i = 0; i < queued.length; i++) {
       const batch = queued[i]!;

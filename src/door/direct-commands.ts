@@ -6,6 +6,7 @@
  */
 import { BlockedReply } from '../channel/blocked-reply.ts';
 import { Reason } from '../channel/reasons.ts';
+import { RunEnd } from '../channel/records.ts';
 import type { DirectCommand } from '../shard/direct-command.ts';
 import type { DirectExecution, HoldObserver } from '../shard/direct-execution.ts';
 import type { Session } from './clients/session.ts';
@@ -91,6 +92,7 @@ export class DirectCommands implements HoldObserver {
     const command = this.#command;
     const { gate } = this.#links;
     const { run } = this.#execution;
+    if ((command.end & RunEnd.wrote) !== 0) return false;
     for (let i = run.next - command.count; i < run.next; i++) {
       if (!gate.seesOnlyCommitted(command, run.steps[i]!.request)) return false;
     }

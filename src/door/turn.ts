@@ -225,9 +225,9 @@ export class Turn {
     this.#isSavePlanned = false;
     if (this.#isPlanned) return;
     this.#links.publish();
-    deliveries.deliverAll();
+    deliveries.deliverMarks();
     agenda.work(this.#goOn);
-    if (this.#links.hasUnpublished || deliveries.hasMore) this.plan();
+    if (this.#links.hasUnpublished || this.#links.marks.all.length > 0) this.plan();
   };
 
   #run(): void {

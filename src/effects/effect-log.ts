@@ -7,9 +7,9 @@
  * memory as was ever in flight, and that stays in the processors' caches. Readers ask `placeOf` where a position is. They
  * read nothing before `consumed`, which only they move, so the answer holds until they have moved it past all that is written.
  */
-import { crc32 } from 'node:zlib';
 import { assert } from '../base/assert.ts';
 import { copyBytes } from '../base/copy-bytes.ts';
+import { crc32Of } from '../base/crc32.ts';
 import { firstCount } from '../base/head-start.ts';
 import { shrinkRing } from '../base/system-memory.ts';
 import { Sleep, sleep } from '../base/sleep.ts';
@@ -399,10 +399,7 @@ export class EffectLog {
     for (let position = words[LogWord.written]!; position !== head;) {
       const at = this.placeOf(position);
       const length = Math.min((head - position) | 0, this.capacityBytes - at);
-      words[LogWord.sectionCrc] = crc32(
-        new Uint8Array(this.#buffer, headerBytes + at, length),
-        words[LogWord.sectionCrc]! >>> 0,
-      );
+      words[LogWord.sectionCrc] = crc32Of(this.view, at, length, words[LogWord.sectionCrc]!);
       this.#sectionBytes[0]! += length;
       position = (position + length) | 0;
     }

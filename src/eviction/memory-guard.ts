@@ -4,8 +4,8 @@ import { Setting } from '../channel/control.ts';
 import { keysOf } from '../commands/call/call-keys.ts';
 import type { Call } from '../commands/call/call.ts';
 import { select } from '../commands/connection/connection-state.ts';
-import { CommandFlag, leavesValues, type ShardCommand } from '../commands/table/command.ts';
-import { execId, flagsOf, Place, placeOf, rows } from '../commands/table/table.ts';
+import { CommandFlag, followsLinks, leavesValues, type ShardCommand } from '../commands/table/command.ts';
+import { execId, flagsOf, Place, placeOf, rows, singleKeyOf } from '../commands/table/table.ts';
 import { planWord } from '../commands/transactions/plan.ts';
 import { allDatabases } from '../keyspace/candidates.ts';
 import { isCold, isOnDisk } from '../keyspace/entry.ts';
@@ -30,6 +30,10 @@ const staysInDatabase = Uint8Array.from(flagsOf, (flags, id) => {
     (flags & (CommandFlag.write | CommandFlag.readonly)) !== 0 && (flags & CommandFlag.no_mandatory_keys) === 0;
   return Number(isPlain && namesTarget[id] === 0 && placeOf[id] !== Place.everyShard);
 });
+/** Holds 1 for the commands that use no other key than their first argument. */
+const usesOneShard = Uint8Array.from(rows, (row, id) =>
+  Number(singleKeyOf[id] === 1 && (flagsOf[id]! & followsLinks) === 0 && !('readsOtherKeys' in row)),
+);
 const selectId = rows.indexOf(select);
 const growingWrite = CommandFlag.write | CommandFlag.denyoom;
 const openScript = CommandFlag.no_mandatory_keys | CommandFlag.may_replicate;
@@ -169,9 +173,16 @@ export class MemoryGuard {
   /** The same between the commands of a script or a transaction, where values may go cold but no key may go. */
   afterInnerCommand(call: Call): void {
     if (this.#settings[Setting.mayHaveCold] === 0) return;
-    const limits = this.#report(call, databaseOf(call.id, call.db));
+    const db = databaseOf(call.id, call.db);
+    const limits = this.limits.of(db);
+    // A script, a transaction or a piece of a primary's stream may hold all shards.
+    const shard = usesOneShard[call.id] === 1 ? call.slot % call.keyspaces.length : -1;
+    if (call.participants.includes(shard)) this.limits.report(call.keyspaces[shard]!, db);
+    else this.#report(call, db);
     for (let i = 0; i < limits.length; i++) {
-      if (limits[i]!.isOwedMemory()) this.#giveBack(call, limits[i]!, Way.move);
+      if (!limits[i]!.isOwedMemory()) continue;
+      this.#report(call, db);
+      this.#giveBack(call, limits[i]!, Way.move);
     }
   }
 

@@ -471,7 +471,9 @@ export class Hold {
       needsPlace || this.#isForScript
         ? sequence.takePlaceIfIdle(this.shards, this.#door, command)
         : sequence.sharePlaceIfIdle(this.shards, command, true);
-    this.#listLogged(isLogged);
+    // Before the commands, the list only serves a batch over several logs.
+    this.#listLogged(isLogged && this.#logCount > 1);
+    command.isLogged = isLogged;
     return hasPlace;
   }
 
