@@ -195,6 +195,7 @@ export class Deliveries {
     gate.closeMarks(marks);
     this.#take();
     if (queued.length + messages.length > 0) this.#begin();
+    else this.#horizon = -Infinity;
     // Whatever belongs before the messages that are below the horizon is in the rings by now. What comes only with this look waits for the next.
     if (messages.length > 0) this.#horizon = Math.min(this.#horizon, this.#take());
     if (control.rounds.isOn) gate.stampMessages(messages);

@@ -21,6 +21,8 @@ export class PieceRequest {
   readonly shards: number[] = [];
   /** The database of the first command. */
   db = 0;
+  /** The id of the last command. */
+  lastId = 0;
 
   /** `bytes` is the piece, which lies in `memory`. */
   fill(routing: Routing, bytes: Uint8Array, memory: Uint8Array, shardCount: number): void {
@@ -40,7 +42,7 @@ export class PieceRequest {
       const pairWords = commandArgc(head) * 2;
       if (!shards.includes(home >> slotBits)) shards.push(home >> slotBits);
       if (commandArgc(head) > plainArgcOf[commandId(head)]!) flags |= hasSlowPart;
-      args[part + partWord.id] = commandId(head);
+      args[part + partWord.id] = this.lastId = commandId(head);
       args[part + partWord.argc] = commandArgc(head);
       args[part + partWord.slot] = home & ((1 << slotBits) - 1);
       args[part + partWord.db] = contextDb(index[entry + entryWord.context]!);

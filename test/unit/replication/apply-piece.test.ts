@@ -1,6 +1,7 @@
 /** A replica's main thread executes a small piece of the stream under one hold. */
 import { expect, it, vi } from 'vitest';
 import { Counter } from '../../../src/channel/shard-stats.ts';
+import { fullNames } from '../../../src/commands/table/table.ts';
 import { encodeRequest } from '../../../src/protocol/encode-request.ts';
 import { ReceivedStream } from '../../../src/replication/received-stream.ts';
 import { ReplayClient } from '../../../src/server/cluster/slot-migration/replay-client.ts';
@@ -70,6 +71,12 @@ it('logs a lone command as it is', () => {
   const { apply, logOf, a } = open(true);
   void apply(`SET ${a} 1`);
   expect(logOf(0)).toEqual(['SELECT', '0', 'SET', a, '1']);
+});
+
+it("shows a piece's last command as that of the primary's client", () => {
+  const { rig, apply, a, b } = open();
+  void apply(`SET ${a} 1`, `INCR ${b}`);
+  expect(fullNames[rig.door.sessions.at(0)!.lastCommand]).toBe('incr');
 });
 
 it('reports a command that fails', () => {

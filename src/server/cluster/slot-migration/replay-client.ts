@@ -63,19 +63,23 @@ export class ReplayClient {
 
   /**
    * Executes commands that have an index under one hold, in this thread. `settled` has to follow. Returns false if
-   * nothing was executed: they are no short work, a shard is busy, or a blocked client has to see each of them.
+   * nothing was executed: they are no short work, a shard is busy, a blocked client has to see each of them, or the
+   * AOF cannot be written.
    */
   executeAsOne(routing: Routing, bytes: Uint8Array, memory: Uint8Array): boolean {
     const [door, session, piece] = [this.#door, this.#session, this.#piece];
     const { modes } = session;
     const { db } = modes;
+    if (door.writeRefusal !== '') return false;
     piece.fill(routing, bytes, memory, door.shardCount);
     modes.db = piece.db;
     const isExecuted = door.executeInTurn(session, piece.request, piece.shards);
     piece.request.release();
     modes.db = isExecuted ? routing.db : db;
-    if (isExecuted) session.commandCount += routing.count + routing.selects + routing.transactions * 2;
-    return isExecuted;
+    if (!isExecuted) return false;
+    session.commandCount += routing.count + routing.selects + routing.transactions * 2;
+    session.lastCommand = piece.lastId;
+    return true;
   }
 
   /** Returns undefined if all commands so far are executed and saved, and else a promise as `feedInTurn` does. */
