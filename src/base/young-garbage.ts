@@ -10,10 +10,13 @@ import type { HeapSpaceInfo } from 'node:v8';
 import { v8 } from './lazy-modules.ts';
 
 const garbageBytesMin = 512 * 1024;
+/** V8 would let tens of megabytes of dead buffers gather in one command or load, beyond the process's reserve. */
+const notedBytesMax = 4 * 2 ** 20;
 const usualRoomBytes = 2 * 1024 * 1024;
 
 let observer: PerformanceObserver | undefined;
 let isMarking = false;
+let notedBytes = 0;
 /** The size of the old objects at the last look. */
 let oldBytes = 0;
 
@@ -27,6 +30,15 @@ export function collectYoungGarbage(): void {
   // Only the end of marking frees old objects. Node reports that end in a turn, which a worker has once a second.
   if (oldBytes <= formerBytes - garbageBytesMin) isMarking = false;
   if ((youngSpace(spaces)?.space_used_size ?? 0) >= garbageBytesMin) scavenge();
+}
+
+/** Has to be called before a buffer is made that will soon be dropped. It collects the earlier ones now and then. */
+export function noteShortLived(bytes: number): void {
+  if (notedBytes >= notedBytesMax) {
+    notedBytes = 0;
+    scavenge();
+  }
+  notedBytes += bytes;
 }
 
 /** Lets V8 shrink a room that has grown, which it does in a collection that follows a calm time. */

@@ -5,6 +5,7 @@ import { freshBuffer } from '../../base/system-memory.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import { KeyEvent } from '../../effects/key-events.ts';
 import { expiryOf, type NextExpiry, setAccessClock, typeOf, ValueType } from '../../keyspace/entry.ts';
+import { expandedBytes } from '../../keyspace/expanded-bytes.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { type PartSink, partsEnd, readPart } from '../../keyspace/value-parts.ts';
 import { BadFormatError } from '../../persistence/rdb/bad-format.ts';
@@ -39,7 +40,7 @@ const firstOption = 4;
 const restoredBytesPerElement = 32;
 /** The types in which each string is one element. In the others a string may be a listpack of many. */
 const plainTypes: readonly number[] = [RdbType.string, RdbType.set, RdbType.hash, RdbType.zset2];
-/** The payload of a value that takes more memory goes into the reply in parts. */
+/** The payload of a value that takes more memory without compression goes into the reply in parts. */
 const wholePayloadBytesMax = 4 * 2 ** 20;
 const lineEnd = Buffer.from('\r\n');
 const noBytes: Uint8Array = new Uint8Array(0);
@@ -88,7 +89,7 @@ export const dump = shardRow('dump', {
   execute(call) {
     const entry = call.findForRead(1);
     if (entry === 0) return call.reply.nil();
-    if (call.keyspaceOf(1).entryBytes(entry) > wholePayloadBytesMax) return replyInParts(call, entry);
+    if (expandedBytes(call.keyspaceOf(1), entry) > wholePayloadBytesMax) return replyInParts(call, entry);
     const { bytes, length } = writePayload(call.keyspaceOf(1), entry, 'redis');
     call.reply.bulk(bytes, 0, length);
   },

@@ -35,8 +35,12 @@ const aheadBytes = 16 * 1024;
 
 let program: WasmProgram<PackingFunctions> | undefined;
 
+export function packingProgram(): WasmProgram<PackingFunctions> {
+  return (program ??= loadWasm<PackingFunctions>(packingCode, memoryBytes));
+}
+
 export class PiecePacker {
-  readonly #program = (program ??= loadWasm<PackingFunctions>(packingCode, memoryBytes));
+  readonly #program = packingProgram();
   /** The length of the long string, how much of it is still to come, and the section that is being filled. */
   #longBytes = 0;
   #missingBytes = 0;

@@ -7,6 +7,7 @@
  */
 import { copyOf } from '../../base/copy-bytes.ts';
 import { writeInteger } from '../../base/decimal.ts';
+import { noteShortLived } from '../../base/young-garbage.ts';
 import { countListpack } from '../../structures/listpack-check.ts';
 import { UNKNOWN_COUNT } from '../../structures/listpack-reader.ts';
 import { withUsualLengths } from '../../structures/listpack-short-lengths.ts';
@@ -33,8 +34,6 @@ export interface RdbSource {
   readonly length: number;
   /** Returns new memory with at least `count` bytes of the value, from `offset` on. */
   read(offset: number, count: number): Uint8Array;
-  /** Is told of memory that the reader has taken for a moment. */
-  noteGarbage(bytes: number): void;
 }
 
 export class RdbReader implements ShapeSource {
@@ -342,7 +341,7 @@ export class RdbReader implements ShapeSource {
       this.#isScratchFree = false;
       return (this.#scratch ??= new Uint8Array(SCRATCH_BYTES));
     }
-    this.#source?.noteGarbage(length);
+    noteShortLived(length);
     return new Uint8Array(length);
   }
 

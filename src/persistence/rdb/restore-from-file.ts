@@ -2,7 +2,7 @@
  * Stores a value that is still in its file (value-in-file.ts). A string is read straight into the shard's memory, and a
  * list, set, hash, sorted set or stream a window at a time. The codecs of other types get all their bytes at once.
  */
-import { scavenge } from '../../base/young-garbage.ts';
+import { noteShortLived } from '../../base/young-garbage.ts';
 import { expiryOf, setEncoding, StringEncoding, valueLength, valueOffset } from '../../keyspace/entry.ts';
 import { NewString } from '../../keyspace/new-string.ts';
 import { encodingOfBytes } from '../../keyspace/string-encoding.ts';
@@ -17,8 +17,6 @@ import { RdbType, rdbTypeOf, valkeyVersionMin } from './rdb-types.ts';
 import { FOOTER_BYTES, isCoreType, READ_VERSION_MAX, readValue, type RestoreTarget } from './value-codec.ts';
 
 const windowBytes = 128 * 1024;
-/** V8 would let tens of megabytes of windows and decompressed strings pile up. */
-const garbageBytesMax = 2 * 2 ** 20;
 
 /**
  * Does what `readValue` does. `rdbType` counts only for the value of an RDB file. Also throws what the file system
@@ -81,7 +79,6 @@ class FileSource implements RdbSource {
   readonly #file: number;
   readonly #start: number;
   readonly #makeRoom: RestoreTarget['makeRoom'];
-  #garbageBytes = 0;
 
   constructor(files: Files, file: number, start: number, length: number, makeRoom: RestoreTarget['makeRoom']) {
     this.#makeRoom = makeRoom;
@@ -93,7 +90,7 @@ class FileSource implements RdbSource {
 
   read(offset: number, count: number): Uint8Array {
     const length = Math.min(Math.max(count, windowBytes), this.length - offset);
-    this.noteGarbage(length);
+    noteShortLived(length);
     this.#makeRoom?.(length);
     const bytes = new Uint8Array(length);
     for (let done = 0; done < length;) {
@@ -104,13 +101,5 @@ class FileSource implements RdbSource {
       done += readBytes;
     }
     return bytes;
-  }
-
-  noteGarbage(bytes: number): void {
-    if (this.#garbageBytes >= garbageBytesMax) {
-      this.#garbageBytes = 0;
-      scavenge();
-    }
-    this.#garbageBytes += bytes;
   }
 }

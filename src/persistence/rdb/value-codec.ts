@@ -12,6 +12,7 @@ import { freshBuffer } from '../../base/system-memory.ts';
 import {
   isCold, isCompressed, type NextExpiry, typeOf, typeOfKey, valueLength, valueOffset, ValueType,
 } from '../../keyspace/entry.ts';
+import { expandedBytes } from '../../keyspace/expanded-bytes.ts';
 import { isTable } from '../../keyspace/flat-form.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { NewString } from '../../keyspace/new-string.ts';
@@ -25,6 +26,7 @@ import { codecOfNextModule, familyCodecs } from './family-codec.ts';
 import { keptCodecs } from './kept-codec.ts';
 import { listCodec } from './list-codec.ts';
 import { hashCodec, writeFields } from './hash-codec.ts';
+import { PackingWriter } from './packing-writer.ts';
 import { PassingWriter, type TakeBytes } from './passing-writer.ts';
 import { RdbReader } from './rdb-reader.ts';
 import { payloadVersion, RdbType, rdbTypeOf, typeByte, valkeyTypes, valkeyVersionMin } from './rdb-types.ts';
@@ -82,10 +84,12 @@ export function writePayload(keyspace: Keyspace, entry: number, dialect: RdbDial
 
 /**
  * Hands the payload of a large value to `take` in parts, so that it is never in memory as a whole. `begin` is told its
- * length first, for which the value is walked twice.
+ * length first, for which the value is walked twice. A value that is kept compressed gets a compressed payload, so that
+ * a receiver with the same limits has room for that.
  */
 export function passPayload(keyspace: Keyspace, entry: number, begin: (bytes: number) => void, take: TakeBytes): void {
-  const counted = new PassingWriter();
+  const Writer = expandedBytes(keyspace, entry) > keyspace.entryBytes(entry) ? PackingWriter : PassingWriter;
+  const counted = new Writer();
   writeUnchecked(counted, keyspace, entry, 'redis');
   begin(counted.writtenBytes + CHECKSUM_BYTES);
   const sum = new Crc64();
@@ -94,7 +98,7 @@ export function passPayload(keyspace: Keyspace, entry: number, begin: (bytes: nu
     take(bytes, offset, length);
   };
   takeChecked(counted.bytes, 0, 1);
-  const writer = new PassingWriter(takeChecked);
+  const writer = new Writer(takeChecked);
   writeUnchecked(writer, keyspace, entry, 'redis');
   assert(writer.writtenBytes === counted.writtenBytes, 'a value is written the same way twice');
   writer.flush();

@@ -1,7 +1,7 @@
 /**
  * Keeps chunks of a snapshot that shards had to write before the file can take them: some megabytes in memory, and the rest in a file without
  * a name. Where that file cannot be written they all stay in memory. Either way they are at most what the snapshot still lacks.
- * A slot migration keeps there what its destination is too slow for.
+ * A slot migration keeps there what its destination is too slow for, and MIGRATE its payloads.
  */
 import { closeSync, ftruncateSync, openSync, readSync, rmSync, writeSync } from 'node:fs';
 import { spoolBytesMax } from '../../base/capacities.ts';
@@ -36,21 +36,25 @@ export class Spool {
 
   /** Returns the bytes of a chunk, once. They are valid until the next one is taken. Throws what the file system throws. */
   take(spooled: Spooled): Buffer {
-    const { length } = spooled;
+    const bytes = this.read(spooled);
     if (spooled instanceof Uint8Array) {
-      this.#memoryBytes -= length;
-      return spooled;
+      this.#memoryBytes -= bytes.length;
+    } else if ((this.#untakenBytes -= bytes.length) === 0) {
+      ftruncateSync(this.#file!);
+      this.#fileBytes = 0;
     }
+    return bytes;
+  }
+
+  /** Does the same, and keeps the chunk. */
+  read(spooled: Spooled): Buffer {
+    if (spooled instanceof Uint8Array) return spooled;
+    const { length } = spooled;
     if (this.#read.length < length) this.#read = Buffer.allocUnsafeSlow(2 * length);
     for (let done = 0; done < length;) {
       const count = readSync(this.#file!, this.#read, done, length - done, spooled.offset + done);
       if (count === 0) throw new Error('a temporary file is shorter than what was written to it');
       done += count;
-    }
-    this.#untakenBytes -= length;
-    if (this.#untakenBytes === 0) {
-      ftruncateSync(this.#file!);
-      this.#fileBytes = 0;
     }
     return this.#read.subarray(0, length);
   }

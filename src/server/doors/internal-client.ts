@@ -53,6 +53,16 @@ export class InternalClient {
     return this.#replies;
   }
 
+  /** Executes commands given as RESP, and hands the bytes of their replies to `take` as they come. */
+  async executeInto(requests: Uint8Array, take: (chunk: Buffer) => void): Promise<void> {
+    this.#socket.onBytes = take;
+    try {
+      await this.executeAll(requests);
+    } finally {
+      this.#socket.onBytes = undefined;
+    }
+  }
+
   close(): void {
     this.#socket.destroy();
   }

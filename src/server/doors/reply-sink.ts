@@ -15,6 +15,8 @@ export class ReplySink extends Duplex {
   failure = '';
   /** Called when a reply or a part of one has come, and at the end. */
   onWrite: () => void = () => {};
+  /** Takes the replies as they come, which are then not parsed. The bytes are valid during the call. */
+  onBytes: ((chunk: Buffer) => void) | undefined;
   readonly #parser: RedisParser;
 
   /**
@@ -34,7 +36,8 @@ export class ReplySink extends Duplex {
   override _read(): void {}
 
   override _write(chunk: Buffer, _encoding: BufferEncoding, done: () => void): void {
-    this.#parser.execute(Buffer.from(chunk));
+    if (this.onBytes === undefined) this.#parser.execute(Buffer.from(chunk));
+    else this.onBytes(chunk);
     done();
     this.onWrite();
   }

@@ -9,6 +9,7 @@
  * are answered before any key is sent, so none gets into a wrong database, and a key whose reply came is deleted even
  * if the rest of the request could not be written.
  */
+import { join } from 'node:path';
 import { isDefect } from '../../../base/assert.ts';
 import { keySlot } from '../../../base/crc16.ts';
 import { Setting } from '../../../channel/control.ts';
@@ -23,6 +24,7 @@ import { encodeRequest } from '../../../protocol/encode-request.ts';
 import { readOnlyReplica } from '../../../protocol/replication-errors.ts';
 import { InternalClient } from '../../doors/internal-client.ts';
 import type { Host } from '../../host.ts';
+import { DumpedPayloads, type Payload } from './dumped-payloads.ts';
 import { addressOf, Target } from './target.ts';
 import { TargetPool } from './target-pool.ts';
 
@@ -33,7 +35,8 @@ interface DumpedKey {
   readonly key: Uint8Array;
   /** Milliseconds since 1970, or -1. */
   readonly expiryMs: number;
-  readonly payload: Uint8Array;
+  /** Returns the parts of the payload, as a bulk string. */
+  readonly readPayload: () => Iterable<Uint8Array>;
   readonly isBlessed: boolean;
 }
 
@@ -77,10 +80,11 @@ export class KeyMigrations {
   async move(db: number, request: MigrateRequest): Promise<MigrateOutcome> {
     if (request.keys.length === 0) return { kind: 'no-key' };
     const client = new InternalClient(this.#server.door, { db, keepsErrors: true });
+    const payloads = new DumpedPayloads(join(this.#server.config.values.dir, `temp-${process.pid}.migrate`));
     try {
       checked(await client.execute(encodeRequest('EXISTS', ...request.keys)));
       this.#server.door.locks.closeToWaiters(request.keys.map((key) => keySlot(key, 0, key.length)));
-      const dumped = await dump(client, request.keys);
+      const dumped = await dump(client, request.keys, payloads);
       if (dumped.length === 0) return { kind: 'no-key' };
       // A primary that has been replaced must not overwrite what clients have since written at the target.
       if (await this.#server.cluster?.term?.commit() === false) return { kind: 'failed', text: clusterErrors.notCommitted };
@@ -101,6 +105,7 @@ export class KeyMigrations {
       return { kind: 'failed', text: (error as Error).message };
     } finally {
       client.close();
+      payloads.close();
     }
   }
 
@@ -183,9 +188,8 @@ export class KeyMigrations {
     const nowMs = Math.floor(clock.now());
     const alive = dumped.filter(({ expiryMs }) => expiryMs < 0 || expiryMs >= nowMs);
     if (alive.length === 0) return { accepted: [], error: '', mayRetry: false };
-    const commands = alive.map(({ key, expiryMs, payload }) =>
-      encodeRequest(word, key, String(expiryMs < 0 ? 0 : Math.max(1, expiryMs - nowMs)), payload, ...options));
-    const { replies, failure, isTimeout } = await target.exchange(Buffer.concat(commands), alive.length, timeoutMs);
+    const commands = restoreCommands(alive, { word, options, nowMs });
+    const { replies, failure, isTimeout } = await target.exchange(commands, alive.length, timeoutMs);
     const accepted = alive.filter((_, i) => replies[i] === 'OK').map(({ key }) => key);
     const refusal = replies.find((reply) => reply instanceof Error);
     const isStrange = replies.some((reply) => reply !== 'OK' && !(reply instanceof Error));
@@ -226,17 +230,38 @@ export class KeyMigrations {
 }
 
 /** Returns those keys that exist, with their values, expiries and marks. */
-async function dump(client: InternalClient, keys: readonly Uint8Array[]): Promise<DumpedKey[]> {
-  const requests = keys.flatMap((key) =>
-    [encodeRequest('PEXPIRETIME', key), encodeRequest('BLESS', 'GET', key), encodeRequest('DUMP', key)]);
+async function dump(client: InternalClient, keys: readonly Uint8Array[], payloads: DumpedPayloads): Promise<DumpedKey[]> {
+  const requests = keys.flatMap((key) => [encodeRequest('PEXPIRETIME', key), encodeRequest('BLESS', 'GET', key)]);
   const replies = await client.executeAll(Buffer.concat(requests));
+  await client.executeInto(Buffer.concat(keys.map((key) => encodeRequest('DUMP', key))), payloads.take);
   return keys.flatMap((key, i) => {
-    const [expiryMs, marks, payload] = replies.slice(i * 3, i * 3 + 3);
+    const [expiryMs, marks] = replies.slice(i * 2, i * 2 + 2);
+    const payload = checked(payloads.replies[i]) as Payload | null;
     // BLESS GET fails for a key that does not exist.
-    if (checked(payload) === null) return [];
+    if (payload === null) return [];
     const isBlessed = (checked(marks) as unknown[]).length > 0;
-    return [{ key, expiryMs: checked(expiryMs) as number, payload: payload as Uint8Array, isBlessed }];
+    return [{ key, expiryMs: checked(expiryMs) as number, readPayload: () => payloads.read(payload), isBlessed }];
   });
+}
+
+/** Returns the bytes of a command `word` for each key, with `options` behind its payload. */
+function* restoreCommands(
+  keys: readonly DumpedKey[],
+  { word, options, nowMs }: { readonly word: string; readonly options: readonly string[]; readonly nowMs: number },
+): Generator<Uint8Array> {
+  const tail = Buffer.from(options.map(bulkOf).join(''));
+  for (const { key, expiryMs, readPayload } of keys) {
+    const ttlMs = expiryMs < 0 ? 0 : Math.max(1, expiryMs - nowMs);
+    yield Buffer.from(`*${4 + options.length}\r\n${bulkOf(word)}$${key.length}\r\n`);
+    yield key;
+    yield Buffer.from(`\r\n${bulkOf(String(ttlMs))}`);
+    yield* readPayload();
+    yield tail;
+  }
+}
+
+function bulkOf(text: string): string {
+  return `$${text.length}\r\n${text}\r\n`;
 }
 
 function isUnknownCommand(reply: unknown): boolean {

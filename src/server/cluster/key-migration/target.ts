@@ -5,6 +5,7 @@
 import { migratedKeyPieceBytes } from '../../../base/capacities.ts';
 import { callAt, type Clock } from '../../../base/clock.ts';
 import { guarded } from '../../../base/guarded.ts';
+import { noteShortLived } from '../../../base/young-garbage.ts';
 import type { ConfigValues } from '../../../config/options.ts';
 import { Link, type Waiter } from '../../../forward/link.ts';
 import { valueOf } from '../../../forward/replies.ts';
@@ -73,27 +74,28 @@ export class Target {
   }
 
   /** Sends a request that is answered with `replyCount` replies, at least one. It leaves piece by piece, which shows whether the other side takes any of it. */
-  exchange(request: Uint8Array, replyCount: number, timeoutMs: number): Promise<Exchange> {
+  exchange(request: Uint8Array | Generator<Uint8Array>, replyCount: number, timeoutMs: number): Promise<Exchange> {
     return new Promise((resolve, reject) => {
       this.#fail = reject;
       const replies: unknown[] = [];
-      let written = 0;
+      const pieces = piecesOf(request instanceof Uint8Array ? [request] : request);
+      let piece = pieces.next().value;
       let stopTimer: (() => void) | undefined;
       const end = guarded(reject, (isTimeout: boolean): void => {
         stopTimer?.();
         this.#fail = () => this.close();
-        resolve({ replies: [...replies], failure: replies.length === replyCount ? '' : written < request.length ? 'writing' : 'reading', isTimeout });
+        resolve({ replies: [...replies], failure: replies.length === replyCount ? '' : piece !== undefined ? 'writing' : 'reading', isTimeout });
       });
       const goOn = (): void => {
         stopTimer?.();
         if (replies.length === replyCount || !this.isOpen) end(false);
         else stopTimer = whenLate(this.#clock, timeoutMs, () => end(true));
       };
-      const write = (): void => this.#socket.send(request.subarray(written, written + migratedKeyPieceBytes), guarded(reject, (error?: Error | null) => {
+      const write = (): void => this.#socket.send(piece!, guarded(reject, (error?: Error | null) => {
         if (error instanceof Error) return;
-        written += migratedKeyPieceBytes;
+        piece = pieces.next().value;
         goOn();
-        if (written < request.length) write();
+        if (piece !== undefined) write();
       }));
       const waiter: Waiter = {
         onReply: (_, bytes, start, stop) => {
@@ -111,6 +113,24 @@ export class Target {
   close(): void {
     this.#link.close();
   }
+}
+
+/** Joins and cuts parts into pieces of equal size. A part need only be valid until the next one is asked for. */
+function* piecesOf(parts: Iterable<Uint8Array>): Generator<Buffer, undefined> {
+  let [piece, length] = [Buffer.allocUnsafe(migratedKeyPieceBytes), 0];
+  for (const part of parts) {
+    for (let at = 0; at < part.length;) {
+      const slice = part.subarray(at, at + piece.length - length);
+      piece.set(slice, length);
+      at += slice.length;
+      length += slice.length;
+      if (length < piece.length) continue;
+      yield piece;
+      noteShortLived(length);
+      [piece, length] = [Buffer.allocUnsafe(migratedKeyPieceBytes), 0];
+    }
+  }
+  if (length > 0) yield piece.subarray(0, length);
 }
 
 /**

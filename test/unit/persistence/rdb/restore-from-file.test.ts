@@ -59,7 +59,7 @@ const inNarrowWindows: Restore = (payload, target) => {
   if (!isCoreType(found.rdbType)) return whole(payload, target);
   const value = payload.subarray(found.valueAt, found.end);
   const read = (offset: number, count: number): Uint8Array => Uint8Array.from(value.subarray(offset, offset + count));
-  return readValue(RdbReader.from({ length: value.length, read, noteGarbage() {} }), found.rdbType, target);
+  return readValue(RdbReader.from({ length: value.length, read }), found.rdbType, target);
 };
 
 const fromFile: Restore = (payload, target) => {
