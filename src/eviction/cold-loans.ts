@@ -11,6 +11,7 @@
  */
 import { assert } from '../base/assert.ts';
 import { freedBlocksPerStep, lentBytesMax } from '../base/capacities.ts';
+import { keptBytes } from '../base/scratch-buffer.ts';
 import { type Control, Setting } from '../channel/control.ts';
 import { changeMark } from '../keyspace/change-mark.ts';
 import { readsOfUse } from '../keyspace/compressed-values.ts';
@@ -47,6 +48,8 @@ export class ColdLoans implements Lender {
   readonly #control: Control;
   readonly #loans: Loan[] = [];
   #lentBytes = 0;
+  /** The memory of large loans since the last check for their garbage. */
+  #largeBytes = 0;
   #state = 0;
 
   constructor(limits: Limits, control: Control) {
@@ -76,6 +79,7 @@ export class ColdLoans implements Lender {
 
   lend(keyspace: Keyspace, db: number, slot: number, entry: number): number {
     if (this.#lentBytes > lentBytesMax || this.#control.settings[Setting.allCold] === 1) this.#makeRoom();
+    if (this.#largeBytes > lentBytesMax) this.#collectGarbage();
     const wasCompressed = isCompressed(keyspace.arena, entry);
     const original = (this.#state & State.isRead) === 0 ? 0 : entry;
     let plain: number;
@@ -88,7 +92,15 @@ export class ColdLoans implements Lender {
     const [hash, bytes] = [keyspace.hashOfEntry(plain), keyspace.entryBytes(plain)];
     this.#loans.push({ keyspace, db, slot, plain, hash, bytes, original, wasCompressed });
     this.#lentBytes += bytes;
+    // Such a value passes through buffers of its own, which leave several times its size as garbage.
+    if (bytes > keptBytes) this.#largeBytes += bytes;
     return plain;
+  }
+
+  /** The main thread has all threads collect their garbage too, but they do that only between commands. */
+  #collectGarbage(): void {
+    this.#largeBytes = 0;
+    if (this.#control.memory.process.exceeds('goalBytes')) globalThis.gc?.({ type: 'major' });
   }
 
   #settle(): void {
