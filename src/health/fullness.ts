@@ -37,9 +37,12 @@ export function needsPlainMemory(version: string): boolean {
 export function plainReplicaProblems(info: Fields): Problem[] {
   const [replicas, excess] = [info.get('replicas_without_compression'), plainExcessText(info)];
   if (replicas === undefined || excess === undefined) return [];
-  const detail = 'With the same limit it evicts keys or refuses writes once it is promoted. Give it that much memory.';
+  // The handshake of rc.5 is that of rc.4, so a primary cannot tell the two apart.
+  const detail =
+    'With the same limit it evicts keys or refuses writes once it is promoted. Give it that much memory, ' +
+    'unless it is a Tessera 1.0.0-rc.5 with value-compression on, which compresses without saying so.';
   return replicas.split(',').map((replica) => {
-    const summary = `the replica ${replica} does not compress: ${excess}`;
+    const summary = `the replica ${replica} has not said that it compresses: ${excess}`;
     return { code: replicaTooSmall, level: 'advice', scope: 'node', summary, detail };
   });
 }

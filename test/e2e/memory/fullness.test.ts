@@ -63,7 +63,7 @@ test('status warns of a replica only while that does not compress', async () => 
     return serverStatusOf('', await info()).warnings.filter((warning) => warning.includes('compress'));
   };
   expect(await warningsWith('yes')).toEqual([]);
-  expect(await warningsWith('no')).toEqual([expect.stringContaining(`:${replica.address.port} does not compress`)]);
+  expect(await warningsWith('no')).toEqual([expect.stringContaining(`:${replica.address.port} has not said that`)]);
   await replica.stop();
 });
 
