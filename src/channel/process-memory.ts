@@ -25,6 +25,8 @@ export interface Marks {
   readonly clientShareBytes: number;
   readonly clientBytesMin: number;
   readonly dataBytesMax: number;
+  readonly spareThreadCount: number;
+  readonly spareThreadCountWhenFull: number;
 }
 
 const Float = {
@@ -36,6 +38,8 @@ const Float = {
   clientBytesMin: 5,
   dataBytesMax: 6,
   criticalBytes: 7,
+  spareThreadCount: 8,
+  spareThreadCountWhenFull: 9,
 } as const;
 /** Any command may take so much. Small ones are held back by the room. */
 export const commandBytesMin: number = 2 * 2 ** 20;
@@ -98,6 +102,16 @@ export class ProcessMemory implements Marks {
     return this.#floats[Float.dataBytesMax]!;
   }
 
+  /** For how many further threads the process has memory. */
+  get spareThreadCount(): number {
+    return this.#floats[Float.spareThreadCount]!;
+  }
+
+  /** The same once the data has taken all of its room, as it may in a load. */
+  get spareThreadCountWhenFull(): number {
+    return this.#floats[Float.spareThreadCountWhenFull]!;
+  }
+
   setMarks(marks: Marks): void {
     for (const name of Object.keys(marks) as (keyof Marks)[]) this.#floats[Float[name]] = marks[name];
   }
@@ -108,7 +122,7 @@ export class ProcessMemory implements Marks {
   }
 
   /** Whether the resident size is above a mark now. Near the limit it asks the system. */
-  exceeds(mark: 'goalBytes' | 'criticalBytes' | 'closingBytes'): boolean {
+  exceeds(mark: 'goalBytes' | 'criticalBytes' | 'closingBytes' | 'ceilingBytes'): boolean {
     return this.limitBytes !== 0 && processResidentBytes() > this[mark];
   }
 

@@ -6,7 +6,8 @@
  *                             goal        writes wait   clients     limit
  *                                                       are closed
  *
- * The data gets what the rest of the process leaves below the goal, which acts as a maxmemory (eviction/limit.ts).
+ * The data gets a fixed part of the limit (process-budget.ts), which acts as a maxmemory (eviction/limit.ts). It gets
+ * less only while the rest of the process outgrows its own part, and does not give that memory back.
  * Free pages, gaps that compaction can close, and garbage cost no keys: writes wait for them instead.
  */
 import { effectBytesMin, effectLogBytes } from '../base/capacities.ts';
@@ -16,23 +17,34 @@ import { memoryReturn, processResidentBytes, residentFileBytes } from '../base/s
 import { Setting } from '../channel/control.ts';
 import { Figure } from '../channel/door-figures.ts';
 import { commandBytesMin, Pressure, type ProcessMemory } from '../channel/process-memory.ts';
+import { keepsKeys } from '../eviction/limit.ts';
 import { applyLimits } from '../eviction/limits.ts';
 import { allDatabases } from '../keyspace/candidates.ts';
+import { freeableBytesOf } from '../keyspace/freeable.ts';
 import { countedBytes } from '../keyspace/unlinked.ts';
 import { compactableBytes, tightIgnoredBytes, tightPercent } from '../shard/compaction.ts';
 import type { ClientEviction } from './doors/client-eviction.ts';
 import { closedBytesMin } from './doors/client-limits.ts';
 import type { Host } from './host.ts';
+import {
+  dataBudgetBytes,
+  dataFactor,
+  reserveBytesMin,
+  reserveOf,
+  reserveShare,
+  snapshotBytes,
+  threadBytes,
+} from './process-budget.ts';
 
 const mib = 2 ** 20;
-/** The reserve is for what comes between two looks, such as a new thread, and for the system's tables of pages. */
-const [reserveBytesMin, reserveShare] = [32 * mib, 1 / 32];
 /** The shares of the reserve at which writes wait, clients are closed, and a command or a full sync fails. */
 const [waitingShare, closingShare, exhaustedShare] = [1 / 4, 1 / 2, 7 / 8];
-/** The data takes so many times its size: with its fragmentation, and half of the margin of its limit. */
-const dataFactor = 1 + (tightPercent + 1) / 100;
 /** Other processes leave the data this many times its size, since eviction begins a little below a limit. */
 const heldFactor = 1.01;
+/** The same for loaded data above the budget. It is small, since each restart of a full cache adds it again. */
+const loadedFactor = 1.002;
+/** Loaded data gets more than the budget only once at most this share of it can be compressed or go to disk. */
+const freeableShareMax = 1 / 32;
 /** Commands check the limit from half of it on, or once it is closer than this. The largest string fits. */
 const checkedBytesMin = 768 * mib;
 /** Keys are evicted for clients' buffers up to this share of the limit, and for the effect logs as much. */
@@ -46,10 +58,10 @@ const [periodMsMin, periodMsMax] = [10, 1000];
 const patienceMs = 500;
 /** Unless writes wait, garbage is collected no more often. */
 const givingBackMs = 30_000;
-/** The threads of a first snapshot take about this much. It is kept free, but for at most this share of the room. */
-const [snapshotBytes, snapshotShareMax] = [32 * mib, 1 / 3];
 /** Below this limit of a container Node's own file does not count, which the system can page out. */
 const smallLimitBytes = 256 * mib;
+/** About this much of that file is resident. */
+const usualFileBytes = 28 * mib;
 const warningMs = 60_000;
 /** What the host or the container has left is read this often while the limit is far away, and when it is near. */
 const [farHostMs, nearHostMs] = [500, 100];
@@ -88,8 +100,9 @@ export function effectLogBytesWithin(limitBytes: number, shardCount: number): nu
   return Math.min(effectLogBytes, Math.max(2 * effectBytesMin, fittingBytes));
 }
 
-function reserveOf(limitBytes: number): number {
-  return reserveBytesMin + limitBytes * reserveShare;
+/** Returns by how much the resident size may exceed a container's limit, if so much of Node's file is resident. */
+function uncountedBytesOf(containerBytes: number, fileBytes: () => number): number {
+  return containerBytes < smallLimitBytes ? Math.min(fileBytes(), smallLimitBytes - containerBytes) : 0;
 }
 
 export class ProcessLimit {
@@ -97,8 +110,9 @@ export class ProcessLimit {
   readonly #clients: ProcessLimitParts['clients'];
   readonly #system: typeof thisSystem;
   readonly #shared: ProcessMemory;
-  /** The least memory outside the arenas so far, which is that after the start's garbage has gone. */
-  #startBytes: number;
+  /** The room for what a load or a primary has brought, which falls with the data, and whether more may have come. */
+  #loadedBytes = 0;
+  #wasLoading = false;
   #timer: NodeJS.Timeout | undefined;
   #isResting = true;
   #isStopped = false;
@@ -127,7 +141,7 @@ export class ProcessLimit {
     this.#clients = clients;
     this.#system = system;
     this.#shared = host.pool.control.memory.process;
-    this.#startBytes = this.#settledBytes = this.#measure().outsideBytes;
+    this.#settledBytes = this.#measure().outsideBytes;
   }
 
   /** While it rests, as it does at first, it has a timer only while background work changes a nearly full process. */
@@ -149,9 +163,9 @@ export class ProcessLimit {
   /** Has to be called once a second, and after a change of the directive. */
   readonly look = (): void => {
     const sizes = this.#measure();
-    this.#startBytes = Math.min(this.#startBytes, sizes.outsideBytes);
     const goalBytes = this.#followLimit(sizes.residentBytes);
-    const roomBytes = this.#roomBesideOthers(sizes, goalBytes);
+    this.#followLoad(sizes.dataBytes);
+    const roomBytes = this.#roomBesideOthers(sizes);
     if (sizes.residentBytes <= goalBytes) this.#withinGoalMs = this.#host.clock.uptimeMs();
     this.#setMarks(sizes, goalBytes, roomBytes);
     if (this.#isChecked(sizes.residentBytes)) this.#hold(sizes, goalBytes, roomBytes);
@@ -197,8 +211,7 @@ export class ProcessLimit {
       const availableBytes = this.#system.availableBytes();
       const leftBytes = residentBytes + availableBytes;
       const hostBytes = processLimitBytes(0);
-      const fileBytes =
-        hostBytes < smallLimitBytes ? Math.min(residentFileBytes() ?? 0, smallLimitBytes - hostBytes) : 0;
+      const fileBytes = uncountedBytesOf(hostBytes, () => residentFileBytes() ?? 0);
       this.#limitBytes = Math.min(hostBytes + fileBytes, Math.max(keptBytes, leftBytes + fileBytes));
       this.#closeSockets(availableBytes + fileBytes);
     }
@@ -214,21 +227,46 @@ export class ProcessLimit {
     this.#clients.closeLargest(excessOf, { leastBytes: 4 * idleClientBytes, countsSockets: true });
   }
 
-  /** Only the server's own limit lowers the room below the data. Other processes just keep the data from growing. */
-  #roomBesideOthers(sizes: Sizes, goalBytes: number): number {
-    const ownLimitBytes = processLimitBytes(this.#host.config.values['maxmemory-process']);
-    const ownRoomBytes = this.#roomOf(sizes, ownLimitBytes - reserveOf(ownLimitBytes));
-    const heldBytes = Math.min(this.#shared.roomBytes[0]! || Infinity, Math.ceil(sizes.dataBytes * heldFactor));
-    return Math.max(this.#roomOf(sizes, goalBytes), Math.min(ownRoomBytes, heldBytes));
+  /** A load may bring more than the budget, as from a server with other settings. Such data stays while it fits. */
+  #followLoad(dataBytes: number): void {
+    const { clock, pool } = this.#host;
+    const isLoading = keepsKeys({ control: pool.control, keyspaces: pool.keyspaces, clock });
+    const mayRise = (isLoading || this.#wasLoading) && freeableBytesOf(pool.keyspaces) < dataBytes * freeableShareMax;
+    this.#wasLoading = isLoading;
+    this.#loadedBytes = Math.min(mayRise ? Infinity : this.#loadedBytes, Math.ceil(dataBytes * loadedFactor));
   }
 
-  #setMarks({ residentBytes, outsideBytes }: Sizes, goalBytes: number, roomBytes: number): void {
+  /** Only the server's own limit lowers the room below the data. Other processes just keep the data from growing. */
+  #roomBesideOthers(sizes: Sizes): number {
+    const { values } = this.#host.config;
+    const hostBytes = processLimitBytes(0);
+    const ownBytes = values['maxmemory-process'] || hostBytes + uncountedBytesOf(hostBytes, () => usualFileBytes);
+    const budgetBytes = dataBudgetBytes(Math.min(ownBytes, this.#limitBytes), values);
+    const heldBytes = Math.min(
+      this.#shared.roomBytes[0]! || Infinity,
+      Math.ceil(sizes.dataBytes * heldFactor),
+      dataBudgetBytes(ownBytes, values),
+    );
+    // The data grows only up to the goal, but what is there may use the reserve until writes would have to wait.
+    const waitingBytes = ownBytes - reserveOf(ownBytes) * (1 - waitingShare);
+    return Math.max(
+      Math.min(budgetBytes, this.#roomBelow(this.#limitBytes - this.#reserveBytes(), sizes)),
+      Math.min(Math.max(heldBytes, this.#loadedBytes), this.#roomBelow(waitingBytes, sizes)),
+    );
+  }
+
+  #setMarks({ residentBytes, dataBytes, outsideBytes, lostBytes }: Sizes, goalBytes: number, roomBytes: number): void {
     const reserveBytes = this.#reserveBytes();
     const clientBytesMin = reserveBytes * clientsShareMin;
     // A process that is too large for its data alone still serves reads.
     this.#settledBytes = Math.min(this.#settledBytes, outsideBytes);
     const ownBytes = residentBytes - outsideBytes + this.#settledBytes - this.#settledClientBytes;
     const criticalBytes = goalBytes + reserveBytes * closingShare;
+    const spareThreadsBeside = (bytes: number): number =>
+      Math.max(
+        0,
+        Math.floor((goalBytes - snapshotBytes - outsideBytes - lostBytes - bytes * dataFactor) / threadBytes),
+      );
     this.#shared.setMarks({
       goalBytes,
       criticalBytes,
@@ -237,6 +275,8 @@ export class ProcessLimit {
       clientShareBytes: this.#limitBytes * buffersShare,
       clientBytesMin,
       dataBytesMax: roomBytes,
+      spareThreadCount: spareThreadsBeside(dataBytes),
+      spareThreadCountWhenFull: spareThreadsBeside(roomBytes),
     });
   }
 
@@ -300,17 +340,13 @@ export class ProcessLimit {
   }
 
   /**
-   * Returns what is left for the data. Clients above their share do not count while they can still be closed in time.
+   * Returns what the process as it is now leaves for the data below a resident size. Clients above their share do not
+   * count while they can still be closed in time.
    */
-  #roomOf({ residentBytes, outsideBytes, lostBytes }: Sizes, goalBytes: number): number {
+  #roomBelow(markBytes: number, { residentBytes, outsideBytes, lostBytes }: Sizes): number {
     const beyondShareBytes = this.#clientBytes() - this.#limitBytes * buffersShare;
-    const ignoredBytes = residentBytes > goalBytes ? 0 : Math.max(0, Math.min(beyondShareBytes, outsideBytes));
-    const leftBytes = goalBytes - outsideBytes + ignoredBytes - lostBytes;
-    const keptBytes = Math.min(
-      this.#startBytes + snapshotBytes - outsideBytes + ignoredBytes,
-      leftBytes * snapshotShareMax,
-    );
-    return Math.max(1, Math.floor((leftBytes - Math.max(0, keptBytes)) / dataFactor));
+    const ignoredBytes = residentBytes > markBytes ? 0 : Math.max(0, Math.min(beyondShareBytes, outsideBytes));
+    return Math.max(1, Math.floor((markBytes - outsideBytes + ignoredBytes - lostBytes) / dataFactor));
   }
 
   /** A room below the data first only keeps that from growing. */

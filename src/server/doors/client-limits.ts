@@ -1,4 +1,5 @@
 /** Closes clients that owe more than client-output-buffer-limit allows, or have been idle for longer than `timeout`. */
+import { Figure } from '../../channel/door-figures.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import type { Session } from '../../door/clients/session.ts';
 import { discardOnClose } from '../../socket/kernel-buffers.ts';
@@ -43,11 +44,16 @@ export class ClientLimits {
     return sinceMs !== undefined && clock.now() - sinceMs > softSeconds * 1000 && this.#logOver(session);
   }
 
-  /** Large replies that nobody reads can fill the process between two looks of server/process-limit.ts. */
+  /**
+   * Large replies that nobody reads can fill the process between two looks of server/process-limit.ts. Clients that
+   * hold little together are not the cause, as during a snapshot, and stay until the reserve is nearly used up.
+   */
   #exhaustsProcess(session: Session): boolean {
-    if (session.connection.output.pendingBytes < closedBytesMin) return false;
-    const { process } = this.#host.pool.control.memory;
-    return countsForLimit(session) && !session.modes.noEvict && process.exceeds('closingBytes');
+    const { pendingBytes } = session.connection.output;
+    if (pendingBytes < closedBytesMin || !countsForLimit(session) || session.modes.noEvict) return false;
+    const { figures, memory: { process } } = this.#host.pool.control;
+    const holdLittle = Math.max(pendingBytes, figures.sum(Figure.clientBytes)) < process.clientBytesMin;
+    return process.exceeds('closingBytes') && (!holdLittle || process.exceeds('ceilingBytes'));
   }
 
   /** Closes the clients whose time is over. */

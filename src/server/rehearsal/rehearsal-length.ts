@@ -1,6 +1,6 @@
 /** Decides whether threads rehearse, and for how long. */
 import { assertsAll } from '../../base/assert.ts';
-import { availableMemoryBytes, hostLimits } from '../../base/host-limits.ts';
+import { hostLimits, processRoomBytes } from '../../base/host-limits.ts';
 import type { ConfigValues } from '../../config/options.ts';
 import { Leash } from '../../lifecycle/leash.ts';
 
@@ -18,16 +18,17 @@ const ofLoneServer = { passesMax: 1, msMax: 800 };
 const ofFurtherDoor = { passesMax: Infinity, msMax: 800 };
 /** Other nodes serve while a member or a replica starts. */
 const ofMember = { passesMax: Infinity, msMax: 3000 };
-/** A rehearsal takes up to 40 MB, which should be a small share of what the container has left. */
+/** A rehearsal takes up to 40 MB, which should be a small share of what the process can still take. */
 const availableBytesMin = 256 * 2 ** 20;
 
-export function rehearses({ rehearsal, witness }: ConfigValues, availableBytes = availableMemoryBytes): boolean {
+export function rehearses(values: ConfigValues, roomBytes = processRoomBytes): boolean {
+  const { rehearsal, witness, 'maxmemory-process': limitBytes } = values;
   if (rehearsal !== 'auto') return rehearsal === 'yes';
   // Servers of the testing library, and the short-lived ones of our own tests, are to start quickly.
   const isShortLived = Leash.isThere(process.env) || process.env['TESSERA_SKIP_REHEARSAL'] === 'yes';
   if (witness || isShortLived) return false;
   // Under `ulimit -v` the data needs the address space of a scratch node.
-  return hostLimits().addressSpaceBytes === Infinity && availableBytes() >= availableBytesMin;
+  return hostLimits().addressSpaceBytes === Infinity && roomBytes(limitBytes) >= availableBytesMin;
 }
 
 /** Returns undefined for no rehearsal. */

@@ -187,6 +187,7 @@ export class ThreadKeeper {
       indexes: definitions.isEmpty ? undefined : {
         usedBytes: pool.keyspaces.reduce((sum, { arena }) => sum + arena.usedByPurpose().index, 0), workerCount: locks.owners.indexerCount,
       },
+      spareThreadCount: pool.control.memory.process.spareThreadCount,
       freeCores: () => this.#freeCores.measure(now.atMs),
     };
   }

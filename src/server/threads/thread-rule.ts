@@ -56,6 +56,8 @@ export interface Load {
   readonly usedBytes: number;
   /** The size of the indexes, and how many of the first workers see to them. Absent without indexes. */
   readonly indexes?: { readonly usedBytes: number; readonly workerCount: number } | undefined;
+  /** For how many further threads the process has memory. One beside those at slow commands starts in any case. */
+  readonly spareThreadCount?: number;
   /** Asked only while threads are busy. */
   readonly freeCores: () => number;
 }
@@ -112,9 +114,12 @@ export class ThreadRule {
   }
 
   decide(load: Load): Decision {
-    const { doors, workers, allShardsHeld = 0, waitingCount, usedBytes, indexes, freeCores } = load;
+    const { doors, workers, allShardsHeld = 0, waitingCount, usedBytes, indexes, spareThreadCount = Infinity } = load;
+    const freeCores = (): number => Math.min(spareThreadCount, load.freeCores());
+    const forIndexes = Math.ceil((indexes?.usedBytes ?? 0) / bytesPerIndexer);
+    const indexersMin = Math.min(workers.length + spareThreadCount, forIndexes) || 1;
     const indexers = indexes === undefined ? 1
-      : this.#indexers.next(workers.slice(0, indexes.workerCount), Math.ceil(indexes.usedBytes / bytesPerIndexer) || 1, freeCores);
+      : this.#indexers.next(workers.slice(0, indexes.workerCount), indexersMin, freeCores);
     this.#waitingShare += (Number(waitingCount > 0) - this.#waitingShare) * newestWeight;
     const forBackground = Math.max(doors.length, workersForData(usedBytes, this.#cores));
     const useful = this.#waitingShare >= waitingShareMin ? Infinity : forBackground;

@@ -131,14 +131,17 @@ export class Workers {
     for (let shard = 0; shard < control.shardCount; shard++) control.wakeShard(shard);
   }
 
-  /** Starts the workers that pay for a load of so many bytes. */
+  /** Starts the workers that pay for a load of so many bytes, as far as they take no memory that the data may need. */
   prepareToLoad(bytes: number): Promise<void> {
-    return this.grow(workersToLoad(bytes, hostLimits().cores));
+    const fitting = Math.max(1, this.count) + this.#parts.pool.control.memory.process.spareThreadCountWhenFull;
+    return this.grow(Math.min(fitting, workersToLoad(bytes, hostLimits().cores)));
   }
 
   /** Starts the workers that pay for a snapshot. A shard stays with one of them from its beginning to its end. */
   prepareToSave(): Promise<void> {
-    const wanted = workersForData(this.#parts.pool.usedBytes, hostLimits().cores);
+    const { usedBytes, control } = this.#parts.pool;
+    const fitting = this.count + control.memory.process.spareThreadCount;
+    const wanted = Math.min(fitting, workersForData(usedBytes, hostLimits().cores));
     return wanted > 1 ? this.grow(wanted) : Promise.resolve();
   }
 

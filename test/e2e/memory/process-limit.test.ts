@@ -12,9 +12,14 @@ const MB = 2 ** 20;
 const limitBytes = 320 * MB;
 const started: (readonly [Server, RespClient])[] = [];
 
-async function start(config: Record<string, string> = {}): Promise<readonly [Server, RespClient]> {
+async function start(config: Record<string, string> = {}, dir?: string): Promise<readonly [Server, RespClient]> {
   const limit = { 'maxmemory-process': String(limitBytes), 'io-threads': '1' };
-  const server = await startTessera({ asOperatorsDo: true, shards: 2, config: { ...limit, ...config } });
+  const server = await startTessera({
+    asOperatorsDo: true,
+    shards: 2,
+    ...(dir && { dir }),
+    config: { ...limit, ...config },
+  });
   started.push([server, await connect(server)]);
   return started.at(-1)!;
 }
@@ -49,8 +54,9 @@ async function fill(client: RespClient, valueBytes: number, allBytes: number): P
   return refusals;
 }
 
-/** Stores copies of a megabyte that does not shrink, and resolves with their keys. */
-async function copyUntil(client: RespClient, allBytes: number): Promise<string[]> {
+/** Fills a share of the room with copies of a megabyte that does not shrink, and resolves with their keys. */
+async function copyUntil(client: RespClient, share: number): Promise<string[]> {
+  const allBytes = share * (await figure(client, 'maxmemory_effective'));
   const keys = Array.from({ length: allBytes / MB }, (_, i) => `copy:${i}`);
   await client.call('SET', keys[0]!, randomBytes(MB - 100));
   for (const key of keys.slice(1)) await client.call('COPY', keys[0]!, key);
@@ -71,6 +77,48 @@ describe.runIf(memoryReturn() !== undefined)('within its limit', () => {
     expect(peakBytesOf(server)).toBeLessThan(limitBytes);
   });
 
+  test('a nearly full server takes writes after a restart, and its promoted replica evicts nothing', async () => {
+    const [server, client] = await start({ 'repl-diskless-sync-delay': '0' });
+    const roomBytes = await figure(client, 'maxmemory_effective');
+    await client.call('SET', 'noise', randomBytes(50_000));
+    let count = 1;
+    while ((await figure(client, 'used_memory')) < 0.97 * roomBytes) {
+      await client.pipeline(Array.from({ length: 20 }, () => ['COPY', 'noise', count++]));
+    }
+    const [, replica] = await start({ 'maxmemory-policy': 'allkeys-lru' });
+    await replica.call('REPLICAOF', '127.0.0.1', server.address.port);
+    await until('the link is up', async () => String(await replica.call('INFO')).includes('master_link_status:up'));
+    await replica.call('REPLICAOF', 'NO', 'ONE');
+    await client.call('SAVE');
+    await server.stop();
+    const [, restarted] = await start({}, server.dir);
+    await until('it has loaded', async () => (await figure(restarted, 'loading')) === 0);
+    for (const copy of [replica, restarted]) {
+      expect(await copy.pipeline([['SET', 'new', 1], ['DBSIZE']])).toEqual(['OK', count + 1]);
+      expect(await figure(copy, 'maxmemory_effective')).toBe(roomBytes);
+    }
+  });
+
+  test('a transaction whose reply does not fit runs to its end, and its client is closed', async () => {
+    const [server, client] = await start();
+    await client.call('SET', 'large', randomBytes(MB));
+    const reader = await connect(server);
+    reader.socket.pause();
+    const commands = [
+      ['MULTI'],
+      ['INCR', 'steps'],
+      ...Array.from({ length: 400 }, () => ['GET', 'large']),
+      ['INCR', 'steps'],
+      ['EXEC'],
+    ];
+    reader.write(Buffer.concat(commands.map((words) => encodeCommand(words))));
+    await until('it has begun', async () => (await client.call('EXISTS', 'steps')) === 1);
+    expect(await client.call('GET', 'steps')).toBe('2');
+    await until('it is closed', async () => (await figure(client, 'connected_clients')) === 1);
+    reader.close();
+    expect(peakBytesOf(server)).toBeLessThan(limitBytes);
+  });
+
   test('a cache takes values that grow, and outlasts clients that do not read', async () => {
     const [server, client] = await start({ 'maxmemory-policy': 'allkeys-random' });
     for (const valueBytes of [3000, 20_000]) expect(await fill(client, valueBytes, limitBytes * 0.6)).toBe(0);
@@ -88,7 +136,7 @@ describe.runIf(memoryReturn() !== undefined)('within its limit', () => {
 
   test('thousands of small unfinished commands are held back, and others are served', async () => {
     const [server, client] = await start({ 'tcp-backlog': '1024' });
-    await copyUntil(client, limitBytes / 2);
+    await copyUntil(client, 0.98);
     const request = encodeCommand(['SET', 'page', Buffer.alloc(110_000)]).subarray(0, -10);
     const writers: RespClient[] = [];
     while (writers.length < 900) writers.push(await connect(server));
@@ -124,6 +172,27 @@ describe.runIf(memoryReturn() !== undefined)('within its limit', () => {
     expect(peakBytesOf(server)).toBeLessThan(limitBytes);
   });
 
+  test('MIGRATE moves a list whose plain size is above the limit of both servers', async () => {
+    const [[source, client], [target, receiver]] = await Promise.all([start(), start()]);
+    const script = "for i = 1, 8000 do redis.call('RPUSH', 'l', i .. ARGV[1]) end";
+    for (let i = 0; i < 20; i++) await client.call('EVAL', script, 0, 'abcdefghij'.repeat(210));
+    const reply = await client.call('MIGRATE', '127.0.0.1', target.address.port, 'l', 0, 600_000);
+    expect([reply, await receiver.call('LLEN', 'l')]).toEqual(['OK', 160_000]);
+    expect(await receiver.call('LINDEX', 'l', 81_233)).toBe(`1234${'abcdefghij'.repeat(210)}`);
+    expect(Math.max(peakBytesOf(source), peakBytesOf(target))).toBeLessThan(limitBytes);
+  });
+
+  test('a script that changes many large compressed documents fits on a nearly full server', async () => {
+    const [server, client] = await start();
+    const lines = Array.from({ length: 750 }, () => ({ note: randomBytes(125).toString('hex').repeat(8) }));
+    await client.call('JSON.SET', 0, '$', JSON.stringify({ count: 0, lines }));
+    for (let key = 1; key < 60; key++) await client.call('COPY', 0, key);
+    await copyUntil(client, 0.8);
+    const script = "for key = 0, 59 do redis.call('JSON.NUMINCRBY', key, '$.count', 1) end return 'done'";
+    expect(await client.call('EVAL', script, 0)).toBe('done');
+    expect(peakBytesOf(server)).toBeLessThan(limitBytes);
+  });
+
   test('a SORT whose copies would not fit is refused, and one of a part is served', async () => {
     const [server, client] = await start();
     for (let i = 0; i < 400; i++) await client.call('RPUSH', 'l', ...Array(100).fill('abcdefghij'.repeat(200)));
@@ -134,7 +203,7 @@ describe.runIf(memoryReturn() !== undefined)('within its limit', () => {
 
   test('JSON that does not fit is refused, and a deletion during a snapshot fits', async () => {
     const [server, client] = await start();
-    const keys = await copyUntil(client, limitBytes * 0.45);
+    const keys = await copyUntil(client, 0.75);
     for (const text of [`"${'x'.repeat(40 * MB)}"`, `[${'0,'.repeat(4 * MB)}0]`]) {
       expect(String(await client.callRaw('JSON.SET', 'document', '$', text))).toMatch(/^-OOM/);
     }
@@ -148,7 +217,7 @@ describe.runIf(memoryReturn() !== undefined)('within its limit', () => {
 
   test.for([false, true])('an index pauses, refuses queries, and resumes (keys come later: %s)', async (comeLater) => {
     const [server, client] = await start({ 'value-compression': 'no' });
-    const count = 8000;
+    const count = 6000;
     await client.call('HSET', 0, 'v', Buffer.from(Float32Array.from({ length: 4000 }, (_, i) => i).buffer));
     const steps = [
       ['EVAL', "for i = 1, ARGV[1] - 1 do redis.call('COPY', 0, i) end", 0, count],

@@ -16,3 +16,19 @@ test('a client at its output limit is counted and logged once', () => {
   for (const nowMs of [1000, 2000]) limits.everySecond(nowMs);
   expect([events, session.connection.isClosed]).toEqual([['counted', 'logged'], true]);
 });
+
+test.each([
+  [1, 1, 'closingBytes', false],
+  [1, 20, 'closingBytes', true],
+  [20, 0, 'closingBytes', true],
+  [1, 1, 'ceilingBytes', true],
+])('a client that holds %i MB, while all hold %i, above %s is closed: %s', (ownMb, allMb, mark, isClosed) => {
+  const connection = { isClosed: true, output: { pendingBytes: ownMb * 2 ** 20 } };
+  const session = { connection, who: {}, modes: {}, isListed: true } as unknown as Session;
+  const process = { clientBytesMin: 10 * 2 ** 20, exceeds: (asked: string) => [mark, 'closingBytes'].includes(asked) };
+  const limits = new ClientLimits({
+    config: { values: { 'client-output-buffer-limit': { normal: { hardBytes: 0, softBytes: 0 } } } },
+    pool: { control: { figures: { sum: () => allMb * 2 ** 20 }, memory: { process } } },
+  } as unknown as ConstructorParameters<typeof ClientLimits>[0]);
+  expect(limits.isOver(session)).toBe(isClosed);
+});

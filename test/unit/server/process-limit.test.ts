@@ -3,6 +3,7 @@ import { Setting } from '../../../src/channel/control.ts';
 import { Pressure } from '../../../src/channel/process-memory.ts';
 import { defaultValues } from '../../../src/config/options.ts';
 import { allowance } from '../../../src/memory/growth.ts';
+import { dataBudgetBytes } from '../../../src/server/process-budget.ts';
 import { effectLogBytesWithin, ProcessLimit, type ProcessLimitParts } from '../../../src/server/process-limit.ts';
 import { thinOut } from '../keyspace/fragmented.ts';
 import { EvictionRig } from '../shard/eviction-rig.ts';
@@ -36,7 +37,7 @@ function open(policy: string, limitMb: number) {
   };
   const host = {
     clock: { now: () => world.nowMs, uptimeMs: () => world.nowMs },
-    config: { values: { ...defaultValues(), 'maxmemory-process': limitMb * mib } },
+    config: { values: { ...defaultValues(), shards: 2, 'io-threads': 1, 'maxmemory-process': limitMb * mib } },
     logger: { warning: (text: string) => warnings.push(text) },
     pool: { control, keyspaces },
     threads: { giveBack: async () => void world.givings++ },
@@ -90,11 +91,43 @@ describe('the limit of the process', () => {
 
   it('refuses writes without a maxmemory, and leaves room for a snapshot', () => {
     const { rig, residentBytes, write } = open('noeviction', 200);
-    expect(write(60)).toBeGreaterThan(30);
+    expect(write(60)).toBeGreaterThan(25);
     expect(residentBytes()).toBeLessThan((200 - 55) * mib);
     expect([rig.hasRoom, rig.evictedCount]).toEqual([false, 0]);
     rig.bench.run('FLUSHALL');
     expect(write(1)).toBe(1);
+  });
+
+  it('leaves the data the same room, whatever the heaps and buffers take within their part', () => {
+    const rooms = [80, 100, 145].map((outsideMb) => {
+      const { control, world, look } = open('noeviction', 256);
+      world.outsideBytes = outsideMb * mib;
+      for (const afterMs of [10, 1000]) look(afterMs);
+      return Math.round(control.memory.process.roomBytes[0]! / mib);
+    });
+    expect(rooms).toEqual([61, 61, 61]);
+  });
+
+  it('keeps loaded data above that room as long as it fits, and lets it grow no further', () => {
+    const { rig, control, world, look, write } = open('allkeys-lru', 200);
+    world.outsideBytes = 80 * mib;
+    control.settings[Setting.keepsAllKeys] = 1;
+    write(60);
+    control.settings[Setting.keepsAllKeys] = 0;
+    for (const afterMs of [10, 1000]) look(afterMs);
+    rig.settle();
+    const loadedBytes = rig.usedBytes;
+    expect([rig.evictedCount, loadedBytes > 60 * mib]).toEqual([0, true]);
+    write(10);
+    expect(rig.usedBytes).toBeLessThan(loadedBytes * 1.04);
+  });
+
+  it('has memory for further threads only beside the data', () => {
+    const { control, write } = open('noeviction', 256);
+    const { process } = control.memory;
+    expect([process.spareThreadCount, process.spareThreadCountWhenFull]).toEqual([2, 0]);
+    write(50);
+    expect(process.spareThreadCount).toBe(0);
   });
 
   it('evicts by the policy, and for the rest of the process only when that stays large', () => {
@@ -111,7 +144,7 @@ describe('the limit of the process', () => {
     };
     expect(usedAfter([150, 10], [150, 300], [100, 10], [100, 1000])).toBeGreaterThan(fullBytes * 0.98);
     expect(world.givings).toBe(1);
-    expect(usedAfter([150, 10], [150, 1000])).toBeLessThan(fullBytes / 2);
+    expect(usedAfter([155, 10], [155, 1000])).toBeLessThan(fullBytes / 2);
   });
 
   it('has writes wait for compaction, and evicts nothing for the gaps', () => {
@@ -224,6 +257,22 @@ it('a command takes no more pages than it is allowed', () => {
     allowance.pages = -1;
   }
 });
+
+it.each([1, 2, 3, 4, 8, 16, 32])(
+  'with %i cores, the memory by the rule of sizing.md has room for maxmemory',
+  (cores) => {
+    const threads =
+      cores < 4 ? { 'io-threads': 1, shards: Math.max(1, cores - 1) } : { 'io-threads': cores, shards: cores };
+    for (const sync of ['no', 'yes'] as const) {
+      for (let maxmemory = 16 * mib; maxmemory < 2 ** 39; maxmemory *= 1.5) {
+        const limitBytes = 1.125 * maxmemory + (160 + 80 * cores) * mib;
+        expect(
+          dataBudgetBytes(limitBytes, { ...defaultValues(), ...threads, 'sync-replication': sync }),
+        ).toBeGreaterThan(maxmemory);
+      }
+    }
+  },
+);
 
 it.each([
   [256, 1, 16],

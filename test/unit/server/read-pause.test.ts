@@ -24,7 +24,8 @@ function sessionWith(inputBytes: number, traits: object = {}) {
 function open(unfinishedBytes: number) {
   const control = Control.create(1);
   const marks = { goalBytes: 100, closingBytes: 120, clientShareBytes: 3 * mib, clientBytesMin: mib };
-  control.memory.process.setMarks({ ...marks, criticalBytes: 120, ceilingBytes: 130, dataBytesMax: 50 });
+  const threads = { spareThreadCount: 0, spareThreadCountWhenFull: 0 };
+  control.memory.process.setMarks({ ...marks, ...threads, criticalBytes: 120, ceilingBytes: 130, dataBytesMax: 50 });
   control.memory.process.limitBytes = 140;
   const sessions = [
     sessionWith(0),

@@ -42,6 +42,18 @@ test('no door starts without a free core, or for a short burst', () => {
   expect(changes(play([...seconds(1, 0), 1, 1, 1, ...seconds(1, 0)]))).toEqual([]);
 });
 
+function threadsWith(spareThreadCount: number, load: Partial<Load>): number[] {
+  const rule = new ThreadRule(16, 16, 16);
+  const { doors, workers } = seconds(5, 1).map(() => decide({ ...load, spareThreadCount }, rule)).at(-1)!;
+  return [doors, workers];
+}
+
+test('without memory for a thread, only a worker beside those at slow commands starts', () => {
+  const busy = { doors: [1], indexes: { usedBytes: 2 ** 26, workerCount: 1 } };
+  expect([threadsWith(8, busy), threadsWith(0, busy)]).toEqual([[2, 4], [1, 1]]);
+  expect(threadsWith(0, { workers: [1], longStuckCount: 1 })).toEqual([1, 2]);
+});
+
 test.each([0.45, 0.6, 0.75, 1, 1.5, 3])('a noisy load of about %d cores does not make doors flap', (load) => {
   const random = new Random(1);
   const counts = changes(play(seconds(600, load).map((mean) => mean * (0.7 + 0.6 * random.float()))));

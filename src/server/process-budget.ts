@@ -1,0 +1,49 @@
+/**
+ * Divides the limit of the process between the data and all else (docs/internals/eviction.md). It goes by the limit and
+ * the configuration alone. So the data that one process has accepted fits each other one with the same settings,
+ * although their heaps and buffers differ.
+ */
+import type { ConfigValues } from '../config/options.ts';
+import { tightPercent } from '../shard/compaction.ts';
+import { doorThreadCount, type DoorSettings } from './doors/door-count.ts';
+
+export type BudgetSettings = Required<DoorSettings> &
+  Pick<ConfigValues, 'shards' | 'io-threads-always-active' | 'repl-backlog-size'>;
+
+const mib = 2 ** 20;
+/** The reserve is for what comes between two measurements, such as large replies, and for the system's page tables. */
+export const reserveBytesMin: number = 32 * mib;
+export const reserveShare: number = 1 / 32;
+/** The data takes so many times its size: with its fragmentation, and half of the margin of its limit. */
+export const dataFactor: number = 1 + (tightPercent + 1) / 100;
+/** What a further I/O thread or worker takes under load, and what the threads of a snapshot take. */
+export const threadBytes: number = 36 * mib;
+export const snapshotBytes: number = 32 * mib;
+/** What an idle process with one worker takes, and the partly used slabs of a shard. */
+const [idleBytes, shardBytes] = [85 * mib, 1.5 * mib];
+/** What the first threads add under load: compiled code, garbage and buffers. */
+const loadBytes = 40 * mib;
+/** The default backlog of synchronous replication is about this share of the limit in a full process. */
+const backlogShare = 1 / 32;
+/** Of what an idle process leaves, the headroom takes at most this share, or the larger one for the first threads. */
+const [headroomShare, smallHeadroomShare] = [1 / 8, 1 / 2];
+
+export function reserveOf(limitBytes: number): number {
+  return reserveBytesMin + limitBytes * reserveShare;
+}
+
+/** Returns the most that the data may take. */
+export function dataBudgetBytes(limitBytes: number, settings: BudgetSettings): number {
+  const doorCount = doorThreadCount(settings);
+  const runningDoorCount = settings['io-threads-always-active'] ? doorCount : Math.min(1, doorCount);
+  const restingBytes = idleBytes + runningDoorCount * threadBytes + settings.shards * shardBytes;
+  const leftBytes = limitBytes - reserveOf(limitBytes) - restingBytes;
+
+  const furtherThreadCount = doorCount - runningDoorCount + settings.shards - 1;
+  const isSynchronous = settings.group.length > 0 || settings['sync-replication'] === 'yes';
+  const backlogBytes = Math.max(settings['repl-backlog-size'], isSynchronous ? limitBytes * backlogShare : 0);
+  const wantedBytes = loadBytes + snapshotBytes + furtherThreadCount * threadBytes + backlogBytes;
+  const smallHeadroomBytes = Math.min(loadBytes + snapshotBytes, leftBytes * smallHeadroomShare);
+  const headroomBytes = Math.min(wantedBytes, Math.max(leftBytes * headroomShare, smallHeadroomBytes));
+  return Math.max(mib, Math.floor((leftBytes - headroomBytes) / dataFactor));
+}
