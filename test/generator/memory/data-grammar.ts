@@ -39,9 +39,9 @@ export class DataGrammar {
       case 'feed':
         return [['RPUSH', key, ...this.#elements(feedLength)]];
       case 'list':
-        return [[pick.of(['LPUSH', 'RPUSH']), key, ...this.#elements(1 + pick.below(40))]];
+        return [[pick.of(['LPUSH', 'RPUSH']), key, ...this.#longElements(40)]];
       case 'stream':
-        return this.#elements(1 + pick.below(10)).map((line) => ['XADD', key, `${++this.#lastId}-0`, 'line', line]);
+        return this.#longElements(10).map((line) => ['XADD', key, `${++this.#lastId}-0`, 'line', line]);
       case 'hash':
         return [['HSET', key, ...some(() => [member(pick), 'v'.repeat(60)]).flat()]];
       case 'set':
@@ -81,7 +81,7 @@ export class DataGrammar {
     const wides: Record<Kind, Command[]> = {
       text: [
         ['BITOP', 'AND', target, ...keys],
-        ['MGET', ...keys.slice(0, 1e6 / this.#plan.valueBytes)],
+        ['MGET', ...keys.slice(0, Math.ceil(1e6 / this.#plan.valueBytes))],
       ],
       json: [['JSON.MGET', ...keys, '$.count']],
       feed: [['LMPOP', ...counted, 'LEFT']],
@@ -210,6 +210,12 @@ export class DataGrammar {
   #elements(length: number): string[] {
     const bytes = this.#pick.of([300, 1000, Math.min(3000, this.#plan.valueBytes)]);
     return Array.from({ length }, () => text(this.#pick, bytes));
+  }
+
+  /** Returns what one command adds to a long list or stream, which is seldom one element as large as a string. */
+  #longElements(countMax: number): string[] {
+    const pick = this.#pick;
+    return pick.chance(0.003) ? [text(pick, this.#valueBytes())] : this.#elements(1 + pick.below(countMax));
   }
 
   /** Returns a position that a long list mostly has. */

@@ -13,6 +13,7 @@ export interface Usage {
   /** What the nearer limit leaves for data. */
   readonly roomBytes: number;
   readonly evictedCount: number;
+  readonly fullness: number;
 }
 
 export class Node {
@@ -61,6 +62,7 @@ export class Node {
       peakBytes: Number(info['used_memory_peak']),
       roomBytes: Math.min(Number(info['maxmemory']) || Infinity, Number(info['maxmemory_room']) || Infinity),
       evictedCount: Number(info['evicted_keys']),
+      fullness: Number(info['maxmemory_fullness']),
     };
   }
 

@@ -16,7 +16,7 @@ export interface Plan {
   readonly clientCount: number;
   readonly files: 'snapshot' | 'aof' | 'rewritten aof';
   readonly kinds: readonly Kind[];
-  /** The largest strings and documents. Replies have to stay below the size at which a client is closed. */
+  /** The largest strings, documents and elements. Replies have to stay below the size at which a client is closed. */
   readonly valueBytes: number;
   /** The long lists of each client, and as many streams. */
   readonly longKeyCount: number;
@@ -28,9 +28,11 @@ export interface Plan {
 export function drawPlan(pick: Pick, limit?: Plan['limit']): Plan {
   const drawn = pick.chance(0.3) ? 'maxmemory-process' : 'maxmemory';
   const isProcess = (limit ?? drawn) === 'maxmemory-process';
-  const limitBytes = pick.of(isProcess ? [208, 224, 256] : [4, 4, 6, 8, 12]) * mib;
+  const limitBytes = pick.of(isProcess ? [208, 224, 256, 320] : [4, 4, 6, 8, 12, 32]) * mib;
   const share = pick.of([0, 0.3, 1]);
   const first = pick.of(isProcess || share > 0 ? bulkKinds : [...bulkKinds, ...compactKinds]);
+  const largeSizes = [16_000, 60_000, 250_000, 1_500_000, 3_000_000];
+  const valueSizes = limitBytes >= 32 * mib ? largeSizes : [4000, 16_000, 40_000, limitBytes / 64];
   return {
     limit: limit ?? drawn,
     limitBytes,
@@ -39,7 +41,7 @@ export function drawPlan(pick: Pick, limit?: Plan['limit']): Plan {
     clientCount: pick.of([1, 1, 3]),
     files: pick.of(['snapshot', 'aof', 'rewritten aof'] as const),
     kinds: [...bulkKinds, ...compactKinds].filter((kind) => kind === first || pick.chance(share)),
-    valueBytes: pick.of(isProcess ? [16_000, 60_000, 250_000] : [4000, 16_000, 40_000, limitBytes / 64]),
+    valueBytes: pick.of(valueSizes),
     longKeyCount: pick.of([1, 1, 8]),
   };
 }

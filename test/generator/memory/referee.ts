@@ -17,6 +17,8 @@ export class Divergence extends Error {}
 const expandedBytes = 4 * mib;
 /** The fullness from which health warns. */
 const warningShare = 0.9;
+/** Data up to this fullness still leaves room after a load, whose tables and dictionaries differ. */
+const slackShare = 0.95;
 
 export class Referee {
   /** The first violation of each rule in each phase. */
@@ -31,6 +33,8 @@ export class Referee {
   #overdraftBytes = 0;
   /** The most memory that any batch was allowed to leave. */
   #allowedBytesMax = 0;
+  /** The most room that a server has had for its data, all of which it might have accepted. */
+  #roomBytesMax = 0;
 
   constructor(plan: Plan, model: Model) {
     this.#plan = plan;
@@ -59,6 +63,7 @@ export class Referee {
     const [before, after] = [this.#usage, await this.#node.usage()];
     const evictedCount = after.evictedCount - before.evictedCount;
     this.#usage = after;
+    this.#roomBytesMax = Math.max(this.#roomBytesMax, Math.min(before.roomBytes, after.roomBytes));
     this.counts.evicted += evictedCount;
 
     const all = pipelines.flat();
@@ -89,17 +94,24 @@ export class Referee {
   async checkFullness(): Promise<void> {
     const { compressedBytes } = await this.#model.sizes();
     const isRefusing = !(await this.#node.takesWrites());
-    const fullness = Number((await this.#node.info('memory'))['maxmemory_fullness']);
+    const { fullness } = await this.#node.usage();
     const hasRoom = compressedBytes < 0.85 * this.roomBytes;
     if (isRefusing ? fullness >= warningShare : fullness < warningShare || !hasRoom) return;
     const state = isRefusing ? 'writes are refused' : `the data shrinks to ${inMb(compressedBytes)}`;
     this.report('figure', `maxmemory_fullness is ${fullness}, although ${state}`);
   }
 
-  /** A server that has loaded data has all of it, and has stayed within the limit. */
+  /** A primary that has loaded data has all of it, has stayed within the limit, and has the room of the original. */
   async checkCopy(copy: Node, wanted: ReadonlyMap<string, Reply>): Promise<void> {
-    const { peakBytes, evictedCount } = await copy.usage();
+    const takesWrites = await copy.takesWrites();
+    const { peakBytes, evictedCount, roomBytes } = await copy.usage();
     if (evictedCount > 0) this.#diverge('fit', `${evictedCount} keys were evicted`);
+    if (!takesWrites && this.#usage.fullness < slackShare) {
+      this.report('fit', `writes are refused, although the original had a fullness of ${this.#usage.fullness}`);
+    }
+    if (roomBytes < 0.99 * this.#roomBytesMax) {
+      this.report('fit', `the data has ${inMb(roomBytes)} of room, and the original had ${inMb(this.#roomBytesMax)}`);
+    }
     const allowedBytes = this.#allowedBytesMax + expandedBytes;
     if (this.#plan.limit === 'maxmemory' && peakBytes > allowedBytes) {
       this.report('fit', `used_memory has reached ${inMb(peakBytes)}, and ${inMb(allowedBytes)} are allowed`);

@@ -1,7 +1,7 @@
 /**
  * One seed. Clients write several times the limit in values that shrink, use them, and fill the rest with noise.
- * The full server gets a replica and is restarted. Then the noise is deleted, and the data migrates. In the end one
- * transaction or script takes more than the limit. referee.ts checks each step.
+ * The full server gets a replica, which is promoted, and is restarted. Then the noise is deleted, and the data
+ * migrates. In the end one transaction or script takes more than the limit. referee.ts checks each step.
  */
 import { Random } from '../../../src/base/random.ts';
 import type { StartOptions } from '../../support/start-server.ts';
@@ -84,7 +84,7 @@ export class Story {
     } catch (error) {
       if (!(error instanceof Divergence)) {
         const logs = this.#nodes.flatMap(({ server }) => server.log.split('\n').filter((line) => isTrouble.test(line)));
-        referee.report('service', [(error as Error).message, ...logs.slice(-10)].join('\n'));
+        referee.report('service', [(error as Error).message.slice(0, 300), ...logs.slice(-10)].join('\n'));
       }
     }
     for (const node of this.#nodes) {
@@ -155,6 +155,7 @@ export class Story {
     });
     const syncCount = (await primary.info('stats'))['sync_full'];
     if (syncCount !== '1') this.#referee.report('fit', `the replica has needed ${syncCount} full syncs`);
+    await replica.insist('REPLICAOF', 'NO', 'ONE');
     await this.#referee.checkCopy(replica, await primary.digests());
     await replica.kill();
   }
@@ -207,13 +208,13 @@ export class Story {
 
   /** A cache that is full to the byte may evict a few keys after a load, whose tables and dictionaries differ. */
   async #leaveSlack(): Promise<void> {
-    if (this.plan.policy === 'noeviction') return;
+    if (this.plan.policy === 'noeviction' && this.#pick.chance(0.5)) return;
     const hasSlack = async (): Promise<boolean> => {
-      await this.#play((load) => load.deleteNoise(0.2));
+      await this.#play((load) => load.deleteNoise(0.05));
       const { usedBytes, roomBytes } = await this.#node.usage();
-      return usedBytes < 0.9 * roomBytes || (await this.#node.keys('noise:*')).length === 0;
+      return usedBytes < 0.95 * roomBytes || (await this.#node.keys('noise:*')).length === 0;
     };
-    await until('a tenth of the room is free', hasSlack);
+    await until('a twentieth of the room is free', hasSlack);
   }
 
   async #deleteNoise(): Promise<void> {

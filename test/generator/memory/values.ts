@@ -5,8 +5,12 @@ import type { Pick } from '../pick.ts';
 const pool = noise(2 ** 21);
 const [bytes, digits] = [pool.toString('latin1'), pool.toString('hex')];
 
+/** Repetitions within such a block are close enough for any compressor. */
+const blockBytes = 256 * 1024;
+
 /** Returns hex digits that repeat eight times, so a value shrinks by itself, without a dictionary. */
 export function text(pick: Pick, length: number): string {
+  if (length > blockBytes) return text(pick, blockBytes) + text(pick, length - blockBytes);
   return ''.padEnd(length, pieceOf(pick, digits, Math.ceil(length / 8)));
 }
 
