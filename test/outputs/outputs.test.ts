@@ -1,6 +1,7 @@
 /** What scripts read stays: the JSON and the exit codes of our commands, and the metrics (record.ts). */
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { commands } from '../../src/cli/commands.ts';
 import { makeDirectoryBucket } from '../archive/buckets.ts';
 import { uploaded } from '../archive/support.ts';
 import { neverSuspects } from '../cluster/mixed-cluster.ts';
@@ -12,7 +13,16 @@ import { ask as askHttp } from '../support/http-request.ts';
 import { startTessera } from '../support/start-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
-import { expectKept, expectKeptCode, expectKeptJson, fieldsOf, isRecording, lostOf, metricsOf } from './record.ts';
+import {
+  expectKept,
+  expectKeptCode,
+  expectKeptJson,
+  fieldsOf,
+  isRecording,
+  lostOf,
+  metricsOf,
+  recordedNames,
+} from './record.ts';
 
 const timeout = 300_000;
 const [groupDir, clusterDir] = [newRoot(), newRoot()];
@@ -97,6 +107,7 @@ test('of a server, its replica and its archive', { timeout }, async () => {
   await expectMetrics('metrics of a problem', httpPort, /^tessera_health_problem/);
 
   await Promise.all([server.kill(), replica.kill()]);
+  await expectCode('archive release', `archive release ${bucket.url}`);
   await expectJson('a failure', `status ${at}`);
   await expectJson('a failure of compare', `compare ${at} ${replicaAt}`);
   await expectJson('wrong arguments', `status ${at} --no-such-option`);
@@ -120,7 +131,21 @@ test('of a group', { timeout }, async () => {
   const { primary } = JSON.parse((await runLine(`group status ${at} --json`)).output);
   await expectMetrics("metrics of a group's primary", Number(primary.split(':')[1]) + 3);
   await expectCode('group failover', `group failover ${at}`);
+
+  const newPort = await claimPort();
+  const group = [port, port + 1, port + 2, newPort].map((each) => `127.0.0.1:${each}`).join(' ');
+  const newcomer = await startTessera({
+    shards: 1,
+    port: newPort,
+    config: { ...calm, 'group-timeout': '8000', group },
+  });
+  await healthy(at);
+  await expectCode('group add', `group add ${at} ${nameOf(newcomer)}`);
+  await expectCode('group remove', `group remove ${at} ${nameOf(newcomer)}`);
+  await expectCode('group remove, of no member', `group remove ${at} ${nameOf(newcomer)}`);
+  await newcomer.kill();
   await expectCode('group stop', `group stop ${groupDir}`);
+  await expectCode('group start', `group start ${groupDir}`);
 });
 
 test('of a cluster', { timeout }, async () => {
@@ -146,4 +171,17 @@ test('of a cluster', { timeout }, async () => {
   await expectJson('cluster rebalance', `cluster rebalance ${at} --by slots`);
   await expectJson('cluster remove', `cluster remove ${at} ${nameOf(spare)}`);
   await expectCode('cluster stop', `cluster stop ${clusterDir}`);
+  await expectCode('cluster start', `cluster start ${clusterDir}`);
+});
+
+test('of the completion', async () => {
+  await expectCode('completion', 'completion bash');
+  await expectCode('completion, for an unknown shell', 'completion none');
+});
+
+test('each command has a record', () => {
+  const lacking = commands.filter(
+    ({ name }) => !recordedNames().some((each) => `${each} `.replace(',', ' ').startsWith(`${name} `)),
+  );
+  expect(lacking.map(({ name }) => name)).toEqual([]);
 });

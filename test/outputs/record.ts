@@ -46,6 +46,10 @@ export function lostOf(name: string, lines: readonly string[]): string[] {
   return recorded.filter((line) => !lines.includes(line));
 }
 
+export function recordedNames(): string[] {
+  return [...readRecord().keys()];
+}
+
 /** Returns a line for each field, such as `.members[].lagBytes number`. A field that is null has no type. */
 export function fieldsOf(value: unknown, at: string): string[] {
   if (value === null) return [at];
