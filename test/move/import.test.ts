@@ -58,8 +58,8 @@ describe.each(hasRedis() ? ['redis', ...longOnly('tessera')] : ['tessera'])('fro
   });
 
   test.each(['PSYNC', 'SCAN and CLIENT TRACKING', ...longOnly('SCAN and keyspace events')])('an import by %s follows changes over broken links', async (way) => {
-    const words = way === 'PSYNC' ? [urlOf(source)] : way.endsWith('events') ? [urlOf(source), '--scan'] : [hostedUrlOf(source)];
     const classes = way.endsWith('events') ? 'AE' : '';
+    const words = way === 'PSYNC' ? [urlOf(source)] : classes ? [urlOf(source), '--scan'] : [hostedUrlOf(source)];
     await from.call('CONFIG', 'SET', 'notify-keyspace-events', classes);
     const following = new Following([...words, urlOf(target), '--db', '0:1']);
     const random = new Random(5);
@@ -77,7 +77,8 @@ describe.each(hasRedis() ? ['redis', ...longOnly('tessera')] : ['tessera'])('fro
     await following.end();
     expect(following.output.includes('everything again')).toBe(way !== 'PSYNC');
     await expectEqual(hostedUrlOf(source, '/0'), urlOf(target, '/1'));
-    expect([await to.call('FCALL', 'one', 0), await from.call('CONFIG', 'GET', 'notify-keyspace-events')]).toEqual([2, ['notify-keyspace-events', classes]]);
+    expect(await to.call('FCALL', 'one', 0)).toBe(2);
+    expect(await from.call('CONFIG', 'GET', 'notify-keyspace-events')).toEqual(['notify-keyspace-events', classes]);
     await from.call('CONFIG', 'SET', 'notify-keyspace-events', '');
   });
 

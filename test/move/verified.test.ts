@@ -136,7 +136,7 @@ describe.each(hasRedis() ? ['redis', ...longOnly('tessera')] : ['tessera'])('fro
     ['+@all', 'CLIENT TRACKING', ''],
     ['+@all -client', 'keyspace events', 'AE'],
   ])('with %s, --enable-events uses %s, so that a kill would leave the setting at %j', async (rules, way, classes) => {
-    const setting = async (): Promise<unknown> => (await from.call('CONFIG', 'GET', 'notify-keyspace-events') as string[])[1];
+    const setting = async () => (await from.call('CONFIG', 'GET', 'notify-keyspace-events') as string[])[1];
     const following = await inSync(await urlWith(rules), '--scan', '--enable-events');
     expect([await setting(), following.output]).toEqual([classes, expect.stringContaining(`by SCAN and ${way}`)]);
     await run(from, ['SET late 1']);

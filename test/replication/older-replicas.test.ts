@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
-import { hasRedis, hasReference, valkeyVersion } from '../support/redis-binary.ts';
+import { hasRedis, hasReference, redisVersion, valkeyVersion } from '../support/redis-binary.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startRedis, startReference, startTessera, startValkey } from '../support/start-server.ts';
@@ -112,4 +112,20 @@ test.runIf(hasRedis())('an address that a replica names is not told the password
   await until('it has gone on', async () => (await replica.call('GET', 'after')) === '1');
   expect(heard).toBe('*1\r\n$8\r\nJSON.SET\r\n');
   expect(primary.log).toContain('cannot be asked whether it has JSON.SET');
+});
+
+const lacksXdelex = Number.parseFloat(redisVersion() ?? '') < 8.2;
+
+test.runIf(lacksXdelex && hasReference())('a replica whose link was ended goes on once it is upgraded', async () => {
+  const [replica, old] = await follow(startRedis);
+  await run('XADD s 1-1 a b; XADD s 2-1 a b; XDELEX s IDS 1 1-1; SET after 1');
+  await until('it is refused', () => old.log.includes('needs a server that has XDELEX'));
+  await replica.call('SAVE');
+  await old.kill();
+  const replicaof = ['127.0.0.1', String(primary.address.port)];
+  const upgraded = await startReference({ config: { ...config, replicaof }, dir: old.dir, port: old.address.port });
+  const newer = await login(upgraded);
+  onTestFinished(() => newer.close());
+  await until('it has gone on', async () => (await newer.call('GET', 'after')) === '1');
+  expect([await newer.call('XLEN', 's'), upgraded.log.includes('Full resync')]).toEqual([1, false]);
 });

@@ -220,7 +220,8 @@ export class CopyRun {
       this.#listeners.push(listener);
       await listener.open();
       if (listener.formerSetting !== undefined) {
-        progress.note(`notify-keyspace-events of ${source.name} is changed until the end: it was "${listener.formerSetting}"`);
+        const former = `it was "${listener.formerSetting}"`;
+        progress.note(`notify-keyspace-events of ${source.name} is changed until the end: ${former}`);
       }
       if (listener.isUnsure) progress.note(`${source.name} allows neither CONFIG nor CLIENT TRACKING: its notify-keyspace-events has to be AE`);
     }

@@ -132,7 +132,9 @@ export class EventFeed {
 
   async #enableEvents(classes: string | undefined): Promise<void> {
     const side = this.#side;
-    if (classes === undefined) throw new CommandError(`${side.name} does not allow CONFIG, so --enable-events cannot work: leave it out`);
+    if (classes === undefined) {
+      throw new CommandError(`${side.name} does not allow CONFIG, so --enable-events cannot work: leave it out`);
+    }
     await side.call(this.#node, 0, 'CONFIG', 'SET', setting, `${classes}AE`);
     this.formerSetting = classes;
     this.#classes = await this.#setting();

@@ -85,7 +85,8 @@ export class Import {
       source, target, databases, progress, copied: this.#copied, replaces: request.existingKeys !== 'refuse', dictionaries: request.dictionaries,
       skipsUnsupported: request.skipsUnsupported,
     });
-    const run = new CopyRun({ request, source, target, databases, definitions, progress, writeCounts: this.#writeCounts });
+    const writeCounts = this.#writeCounts;
+    const run = new CopyRun({ request, source, target, databases, definitions, progress, writeCounts });
     const work = async (): Promise<void> => {
       const startMs = performance.now();
       await this.#expectRoom(source, target, databases);

@@ -39,8 +39,8 @@ export class ForeignReplicas {
   }
 
   /**
-   * Returns an error for a replica that wants to go on where its link was ended. A full sync might bring a type at which
-   * it exits, so it gets one only when it has given up that history. It is asked again, since it may have been upgraded.
+   * Returns an error for a replica that wants to go on where its link was ended. A full sync might bring a type at
+   * which it exits, so it gets one only when it has given up that history. It is asked again in case of an upgrade.
    */
   refusalOf(replica: Replica, historyId: string | undefined): string | undefined {
     const stopped = this.#stopped.get(replica.name);
@@ -87,7 +87,7 @@ export class ForeignReplicas {
 
   #warnUnchecked({ name }: Replica, need: string, { message }: Error): undefined {
     this.#host.logger.warning(
-      `Replica ${name} cannot be asked whether it has ${need} (${message}). It skips the commands that it does not know`,
+      `Replica ${name} cannot be asked whether it has ${need} (${message}). It skips commands that it lacks`,
     );
     return undefined;
   }
