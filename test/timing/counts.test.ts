@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { obstacleToCounting } from '../../bench/load/counts/tracer.ts';
 import { countBytes } from './counts/bytes.ts';
-import { type Counts, failingNames, readRecords, type RecordedCounts } from './counts/records.ts';
+import { type Counts, failingNames, growthMax, readRecords, type RecordedCounts } from './counts/records.ts';
 
 const records = readRecords();
 
@@ -22,7 +22,7 @@ test('no request takes over 5% more instructions than are recorded', { timeout: 
   if (obstacle !== undefined) skip(obstacle);
   // The bench's load generator can only be loaded on Linux.
   const { countInstructions } = await import('./counts/instructions.ts');
-  const counts = await countInstructions(records.instructions);
+  const counts = await countInstructions(records.instructions, growthMax);
   expect(
     failures(counts, records.instructions),
     `recorded with Node ${records.node}, counted with ${process.version}`,

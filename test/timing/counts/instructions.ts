@@ -9,7 +9,7 @@ import { Tracer } from '../../../bench/load/counts/tracer.ts';
 import { withClient } from '../../../bench/support/contestants.ts';
 import type { RespClient } from '../../support/resp-client.ts';
 import { startTessera } from '../../support/start-server.ts';
-import { type Counts, hasRisen, type RecordedCounts } from './records.ts';
+import type { Counts, RecordedCounts } from './records.ts';
 
 interface Setup {
   /** Follows the names of its requests in the counts. */
@@ -37,15 +37,15 @@ const v8Options = [
 const [warmUpCount, variantCount] = [10_000, 100];
 const startCountMax = 3;
 
-/** A count that seems to have risen above its record is the least of several starts, in case a start was unlucky. */
-export async function countInstructions(recorded: RecordedCounts): Promise<Counts> {
+/** A count above `factor` times its record is the least of several starts, in case a start was unlucky. */
+export async function countInstructions(recorded: RecordedCounts, factor: number): Promise<Counts> {
   const least: Counts = {};
   for (const setup of setups) {
     for (let start = 0; start < startCountMax; start++) {
       const counts = Object.entries(await countInOneStart(setup));
       console.log(counts.map(([name, count]) => `${name}: ${count}`).join(', '));
       for (const [name, count] of counts) least[name] = Math.min(count, least[name] ?? Infinity);
-      if (!counts.some(([name]) => hasRisen(least[name]!, recorded[name]))) break;
+      if (counts.every(([name]) => least[name]! <= factor * (recorded[name]?.count ?? Infinity))) break;
     }
   }
   return least;

@@ -8,7 +8,7 @@ import { writeFileSync } from 'node:fs';
 import { obstacleToCounting } from '../../../bench/load/counts/tracer.ts';
 import { toolOptions } from '../../support/tool-options.ts';
 import { countBytes } from './bytes.ts';
-import { readRecords, recordsPath, updated } from './records.ts';
+import { noiseFactor, readRecords, recordsPath, updated } from './records.ts';
 
 const { reason } = toolOptions(import.meta.filename, { options: { reason: { type: 'string', default: '' } } }).values;
 try {
@@ -17,7 +17,7 @@ try {
   // The bench's load generator can only be loaded on Linux.
   const { countInstructions } = await import('./instructions.ts');
   const old = readRecords();
-  const [instructions, bytes] = [await countInstructions(old.instructions), countBytes()];
+  const [instructions, bytes] = [await countInstructions(old.instructions, noiseFactor), countBytes()];
   for (const [name, count] of Object.entries({ ...instructions, ...bytes })) {
     console.log(`${name}: ${count}, and so far ${(old.instructions[name] ?? old.bytes[name])?.count ?? 'none'}`);
   }

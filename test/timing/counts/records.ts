@@ -21,11 +21,11 @@ export interface Records {
 }
 
 export const recordsPath = join(import.meta.dirname, 'counts.json');
-const growthMax = 1.05;
+export const growthMax = 1.05;
 /** A count this far below its record more likely misses work that has moved to another thread or wake-up. */
 const shareMin = 0.5;
 /** A smaller change is not recorded, so small rises add up until they need a reason. */
-const noiseShare = 0.02;
+export const noiseFactor = 1.02;
 
 export function readRecords(): Records {
   return JSON.parse(readFileSync(recordsPath, 'utf8')) as Records;
@@ -39,16 +39,12 @@ export function failingNames(counts: Counts, recorded: RecordedCounts): string[]
   });
 }
 
-export function hasRisen(count: number, recorded: RecordedCount | undefined): boolean {
-  return recorded !== undefined && count > recorded.count * (1 + noiseShare);
-}
-
 /** Returns the new records. Throws if a count has risen and `reason` is empty. */
 export function updated(counts: Counts, recorded: RecordedCounts, reason: string): RecordedCounts {
   const entries = Object.entries(counts).map(([name, count]): [string, RecordedCount] => {
     const old = recorded[name];
-    if (old === undefined || count < old.count * (1 - noiseShare)) return [name, { count }];
-    if (!hasRisen(count, old)) return [name, old];
+    if (old === undefined || count < old.count / noiseFactor) return [name, { count }];
+    if (count <= old.count * noiseFactor) return [name, old];
     if (reason.trim() === '')
       throw new Error(`'${name}' has risen from ${old.count} to ${count}. Say why with --reason.`);
     return [name, { count, roseFrom: old.count, reason }];
