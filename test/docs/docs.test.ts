@@ -37,3 +37,11 @@ test.each([
   const quotes = globSync(pages, { cwd: root }).flatMap((page) => read(page).match(/bench\/results\/\S+ "[^"]+"/g) ?? []);
   expect(quotes.filter((quote, at) => quotes.indexOf(quote) !== at)).toEqual([]);
 });
+
+test("sizing.md's example reckons with the figures that the page quotes", () => {
+  const page = read('docs/sizing.md');
+  const requestUs = Math.round(Number(/\[([\d.]+)\]\(\S+production\.md "50 clients, µs of the primary"/.exec(page)![1]));
+  const secondsPerGb = Number(/\[([\d.]+)\]\(\S+ "full sync, seconds per GB"/.exec(page)![1]);
+  expect(page).toContain(`50,000 × ${requestUs} µs × 2 = ${requestUs / 10}, so`);
+  expect(page).toContain(`in the ${6 * secondsPerGb} s that 6 GB take`);
+});
