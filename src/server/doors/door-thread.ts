@@ -69,7 +69,6 @@ export class DoorThread {
   readonly #task: DoorTask;
   readonly #clock = new Clock();
   #ticker: DoorTicker | undefined;
-  #isRehearsing = false;
   readonly #shards: ThreadShards;
   readonly #wire: Wire | undefined;
   readonly #acceptor: DoorAcceptor | undefined;
@@ -157,12 +156,6 @@ export class DoorThread {
   /** Whether the door has no client, and nothing under way. */
   get isIdle(): boolean {
     return this.#movers.isIdle();
-  }
-
-  /** The work of a rehearsal is no reason to start another door, or to report this one as busy. */
-  ignoreLoadUntil(ended: Promise<void>): void {
-    this.#isRehearsing = true;
-    void ended.then(() => (this.#isRehearsing = false));
   }
 
   /** Serves until the letter `stop`. */
@@ -258,14 +251,13 @@ export class DoorThread {
     const clock = this.#clock;
     const services = this.#services;
     lookAtAlarms();
-    const weight = this.#isRehearsing ? 0 : 1;
-    services.figures.figures[Figure.awakeShare] = load.measure() * weight;
+    services.figures.figures[Figure.awakeShare] = load.measure();
     if (!services.hasView) return;
     services.tick();
     services.main.pump();
     collectYoungGarbage();
     if (!isSecond) return;
-    services.figures.figures[Figure.busyPercent] = busyShare.measure(clock.uptimeMs()) * weight;
+    services.figures.figures[Figure.busyPercent] = busyShare.measure(clock.uptimeMs());
     services.everySecond(clock.now());
   }
 }

@@ -35,8 +35,7 @@ export async function runDoor(task: DoorThreadTask): Promise<void> {
   }
   freeStartGarbage();
   const model = { values, commandNames: shards.commandNames, control, wire };
-  const { ended } = await rehearseFor(task.rehearsal, model, logger, door);
-  thread.ignoreLoadUntil(ended);
+  await rehearseFor(task.rehearsal, model, logger);
   if (task.rehearsal !== undefined) door.links.direct?.prepareScripts(scriptsMsMax);
   watchGarbageCollection(thread.stats);
   // The main thread may be waiting for an answer, where it hears of nothing else.
@@ -47,8 +46,6 @@ export async function runDoor(task: DoorThreadTask): Promise<void> {
   });
   setSleeper(door.links.asSleeper());
   await thread.run();
-  door.sessions.isClosed = true;
-  await ended;
   setSleeper(undefined);
   if (thread.isIdle) await wire?.close();
 }

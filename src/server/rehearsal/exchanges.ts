@@ -5,7 +5,6 @@
  */
 import { crypto } from '../../base/lazy-modules.ts';
 import { Random } from '../../base/random.ts';
-import { addJob, endJob, jobKeys, takeJob } from './job-scripts.ts';
 
 /** Commands that a client sends at once. */
 export interface Exchange {
@@ -79,33 +78,6 @@ export class Exchanges {
       };
     });
     return all.toSorted((one, other) => one.rank - other.rank).map(({ exchange }) => exchange);
-  }
-
-  /** Returns what has to come before `jobs`. */
-  jobScripts(): Exchange {
-    return this.of(...[addJob, takeJob, endJob].map((script) => ['SCRIPT', 'LOAD', script]));
-  }
-
-  /** Returns the exchanges that add, take and end `count` jobs. One queue has a hash tag. */
-  jobs(count: number): Exchange[] {
-    const digests = [addJob, takeJob, endJob].map((script) => crypto().hash('sha1', script, 'hex'));
-    return Array.from({ length: count }, (_, i) => {
-      const prefix = this.#queuePrefix(i);
-      const shared = [jobKeys.length, ...jobKeys.map((key) => prefix + key), prefix, 1_800_000_000_000 + i];
-      const options = { tags: ['mail'], delay: this.#pick([0, 0, 0, 250]), urgent: i % 5 === 0, share: 0.5 };
-      const body = JSON.stringify({ text: 'x'.repeat(this.#pick([10, 300])) });
-      const further = [[JSON.stringify(options), body], [], []];
-      return digests.map((digest, step) => this.of(['EVALSHA', digest, ...shared, ...further[step]!]));
-    }).flat();
-  }
-
-  /** Returns what the worker of a queue waits with. */
-  jobWait(queue: number): Exchange {
-    return this.of(['BZPOPMIN', `${this.#queuePrefix(queue)}signal`, 5]);
-  }
-
-  #queuePrefix(queue: number): string {
-    return this.#isCluster || queue % 3 === 0 ? `{queue${queue % 3}}:` : `queue${queue % 3}:`;
   }
 
   #strings(): (() => Command[])[] {

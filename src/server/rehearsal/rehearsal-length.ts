@@ -1,5 +1,4 @@
 /** Decides whether threads rehearse, and for how long. */
-import { assertsAll } from '../../base/assert.ts';
 import { hostLimits, processRoomBytes } from '../../base/host-limits.ts';
 import type { ConfigValues } from '../../config/options.ts';
 import { Leash } from '../../lifecycle/leash.ts';
@@ -8,8 +7,6 @@ import { Leash } from '../../lifecycle/leash.ts';
 export interface RehearsalLength {
   readonly passesMax: number;
   readonly msMax: number;
-  /** Whether it goes on after that, while the door is idle. */
-  readonly hasSequel?: true;
 }
 
 /** Nobody serves while a lone server starts. One pass shows V8 all branches, so that it deoptimizes little later. */
@@ -36,7 +33,5 @@ export function rehearsalLength(values: ConfigValues, isAtStart: boolean): Rehea
   if (!rehearses(values)) return undefined;
   if (!isAtStart) return ofFurtherDoor;
   const isMember = values.group.length > 0 || values['cluster-enabled'] || values.replicaof !== undefined;
-  if (isMember) return ofMember;
-  // Only our tests turn all assertions on. They keep servers idle, and have no CPU time to spare.
-  return assertsAll ? ofLoneServer : { ...ofLoneServer, hasSequel: true };
+  return isMember ? ofMember : ofLoneServer;
 }

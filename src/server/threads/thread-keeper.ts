@@ -87,7 +87,7 @@ export class ThreadKeeper {
     config.onChange(['io-threads-always-active'], follow);
     const { values, commandNames } = config;
     const model = { values, commandNames, control: pool.control, wire };
-    if (this.#doors.count === 1) await rehearseFor(rehearsalLength(values, true), model, logger, this.#host.door);
+    if (this.#doors.count === 1) await rehearseFor(rehearsalLength(values, true), model, logger);
     this.#programPages?.release();
   }
 

@@ -3,7 +3,6 @@ import { expect, test } from 'vitest';
 import { longOnly } from '../../support/long-run.ts';
 import { readState } from '../../support/server-reset.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
-import { until } from '../../support/until.ts';
 
 /** What differs between any two servers. */
 const own = /^(run_id|process_id|master_replid|executable|config_file|rdb_last_save_time|CONFIG GET (dir|rehearsal))$/;
@@ -23,19 +22,6 @@ async function startAndLook(config: Readonly<Record<string, string | readonly st
 }
 
 const onDemand = { 'io-threads-always-active': 'no', 'socket-driver': 'auto' };
-
-test('clients are served while the rehearsal goes on, and their load ends it without a trace', async () => {
-  const config = { ...onDemand, 'io-threads': '2', shards: '3', rehearsal: 'yes', loglevel: 'debug' };
-  const server = await startTessera({ config, asOperatorsDo: true, environment: { TESSERA_ASSERT_ALL: 'no' } });
-  const client = await connect(server);
-  expect([await client.call('INCR', 'n'), await client.call('KEYS', '*')]).toEqual([1, ['n']]);
-  await client.call('SET', 'load', 'x'.repeat(100_000));
-  await until('the rehearsal has ended', () => server.log.includes('Warmed up further while idle'));
-  expect(server.log.match(/"problems":.*?]/g)).toEqual(['"problems":[]', '"problems":[]']);
-  expect([await client.call('INCR', 'n'), await client.call('DBSIZE')]).toEqual([2, 2]);
-  expect(await client.call('INFO', 'shards')).toContain('running_doors:1');
-  await server.stop();
-});
 
 test.each([
   ['an I/O thread', { 'io-threads': '2', shards: '3', appendonly: 'yes' }],

@@ -1,13 +1,10 @@
 /** Whole rehearsals, which a server on a busy machine cuts short. Their scratch workers open channels of node:worker_threads. */
-import { setTimeout as delay } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { advanceClocks, Clock } from '../../../src/base/clock.ts';
 import { Control, Setting } from '../../../src/channel/control.ts';
-import { Figure } from '../../../src/channel/door-figures.ts';
 import { lookupForClient, renameForClients } from '../../../src/commands/table/table.ts';
 import { type ConfigValues, defaultValues } from '../../../src/config/options.ts';
 import { valueLimits } from '../../../src/keyspace/value-limits.ts';
-import { IdleTime } from '../../../src/server/rehearsal/idle-time.ts';
 import { rehearsalLength, rehearses } from '../../../src/server/rehearsal/rehearsal-length.ts';
 import { rehearseFor } from '../../../src/server/rehearsal/rehearse-for.ts';
 import { rehearse } from '../../../src/server/rehearsal/rehearse.ts';
@@ -40,34 +37,6 @@ test.each<[string, Partial<ConfigValues>]>([
   const { exchangeCount, problems } = await rehearse(modelOf(changes), sized(2, Infinity), () => false);
   expect(problems).toEqual([]);
   expect(exchangeCount).toBeGreaterThan(sized(700, 5000));
-});
-
-test.each([
-  ['after a whole pass', () => false],
-  ['after one that had no time', () => true],
-])('the sequel runs job scripts without an error, until it is told to end: %s', async (_, isOver) => {
-  let [openedAt, roundsLeft] = [-1, sized(90, 600)];
-  const sequel = {
-    begin: ({ exchangeCount }: { exchangeCount: number }) => void (openedAt = exchangeCount),
-    next: () => Promise.resolve(roundsLeft-- > 0),
-  };
-  const { exchangeCount, problems } = await rehearse(modelOf({ shards: 4, appendonly: true }), 1, isOver, sequel);
-  expect([problems, roundsLeft]).toEqual([[], -1]);
-  expect(exchangeCount - openedAt).toBeGreaterThan(300);
-});
-
-test('the sequel waits while clients send or data is loaded, and ends when a load has come', async () => {
-  const control = Control.create(1);
-  const figures = control.figures.ofDoors[0]!;
-  const door = { clock: new Clock(), links: { control, door: 0 }, loading: true, sessions: { isClosed: false } };
-  const idleTime = new IdleTime(door as never);
-  const next = idleTime.next();
-  expect(await Promise.race([next, delay(120, 'waits')])).toBe('waits');
-  door.loading = false;
-  figures[Figure.receivedBytes] = 100;
-  expect(await next).toBe(true);
-  figures[Figure.receivedBytes] = 1e5;
-  expect(await idleTime.next()).toBe(false);
 });
 
 test("a rehearsal ends when its time is over, and leaves the thread with the real node's clock", async () => {
