@@ -9,6 +9,8 @@ import { document, member, text } from './values.ts';
 const feedLength = 30;
 /** No command on many keys names more. */
 const wideKeyCountMax = 800;
+/** The model takes all values to shrink, but larger documents and elements stay plain (docs/compression.md). */
+const [documentBytesMax, elementBytesMax] = [1_500_000, 100_000];
 
 export class DataGrammar {
   readonly #pick: Pick;
@@ -35,7 +37,7 @@ export class DataGrammar {
       case 'text':
         return [['SET', key, text(pick, this.#valueBytes())]];
       case 'json':
-        return [['JSON.SET', key, '$', document(pick, this.#valueBytes())]];
+        return [['JSON.SET', key, '$', document(pick, Math.min(documentBytesMax, this.#valueBytes()))]];
       case 'feed':
         return [['RPUSH', key, ...this.#elements(feedLength)]];
       case 'list':
@@ -212,10 +214,11 @@ export class DataGrammar {
     return Array.from({ length }, () => text(this.#pick, bytes));
   }
 
-  /** Returns what one command adds to a long list or stream, which is seldom one element as large as a string. */
+  /** Returns what one command adds to a long list or stream, which is seldom one large element. */
   #longElements(countMax: number): string[] {
     const pick = this.#pick;
-    return pick.chance(0.003) ? [text(pick, this.#valueBytes())] : this.#elements(1 + pick.below(countMax));
+    if (!pick.chance(0.003)) return this.#elements(1 + pick.below(countMax));
+    return [text(pick, Math.min(elementBytesMax, this.#valueBytes()))];
   }
 
   /** Returns a position that a long list mostly has. */

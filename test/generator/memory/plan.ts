@@ -16,7 +16,7 @@ export interface Plan {
   readonly clientCount: number;
   readonly files: 'snapshot' | 'aof' | 'rewritten aof';
   readonly kinds: readonly Kind[];
-  /** The largest strings, documents and elements. Replies have to stay below the size at which a client is closed. */
+  /** The largest strings and documents. Replies have to stay below the size at which a client is closed. */
   readonly valueBytes: number;
   /** The long lists of each client, and as many streams. */
   readonly longKeyCount: number;
