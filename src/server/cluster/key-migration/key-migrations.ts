@@ -230,7 +230,11 @@ export class KeyMigrations {
 }
 
 /** Returns those keys that exist, with their values, expiries and marks. */
-async function dump(client: InternalClient, keys: readonly Uint8Array[], payloads: DumpedPayloads): Promise<DumpedKey[]> {
+async function dump(
+  client: InternalClient,
+  keys: readonly Uint8Array[],
+  payloads: DumpedPayloads,
+): Promise<DumpedKey[]> {
   const requests = keys.flatMap((key) => [encodeRequest('PEXPIRETIME', key), encodeRequest('BLESS', 'GET', key)]);
   const replies = await client.executeAll(Buffer.concat(requests));
   await client.executeInto(Buffer.concat(keys.map((key) => encodeRequest('DUMP', key))), payloads.take);

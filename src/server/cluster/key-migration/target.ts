@@ -84,7 +84,8 @@ export class Target {
       const end = guarded(reject, (isTimeout: boolean): void => {
         stopTimer?.();
         this.#fail = () => this.close();
-        resolve({ replies: [...replies], failure: replies.length === replyCount ? '' : piece !== undefined ? 'writing' : 'reading', isTimeout });
+        const failure = replies.length === replyCount ? '' : piece !== undefined ? 'writing' : 'reading';
+        resolve({ replies: [...replies], failure, isTimeout });
       });
       const goOn = (): void => {
         stopTimer?.();
