@@ -15,7 +15,8 @@ const { clientCount, keyCount, valueBytes } = usualLoad;
 export async function measureCores(peers: readonly Contestant[], effort: Effort, report: Report): Promise<void> {
   report.section(`Requests per second by the number of doors: pipelines of ${depth}, ${effort.rounds} rounds`);
   report.remark(
-    'The load generator sends prepared bytes, so that it leaves the cores to the server. GET asks for missing keys, so that the kernel has little to copy.',
+    'The load generator sends prepared bytes, so that it leaves the cores to the server. ' +
+      'GET asks for missing keys, so that the kernel has little to copy.',
   );
   const doorCounts = [1, 2, 4, 8, 16, 32, 64].filter((doors) => doors <= Math.max(2, availableParallelism()));
   const contestants = [...doorCounts.map((doors) => tessera(16, doors)), ...peers];

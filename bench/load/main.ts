@@ -4,7 +4,8 @@
  *
  *     npm run bench -- [--parts applications,memory,...] [--queues-from DIR] [--no-save | --out DIR] [--quick | --smoke]
  *                      [--only TEXT] [--rounds N] [--cores N] [--shards N] [--keys N] [--requests N] [--vectors N]
- *                      [--warm SECONDS] [--node-timeout MS] [--checkout DIR] [--rate N] [--gb N] [--turns N] [--nodes N]
+ *                      [--warm SECONDS] [--node-timeout MS] [--checkout DIR] [--rate N] [--gb N] [--turns N]
+ *                      [--nodes N]
  *
  * --queues-from names another folder with the packages bullmq and ioredis. --only runs the workloads whose names contain a text.
  * --quick does a fifth of the work, and --smoke only shows that the parts run. These three save nothing unless --out names a directory.

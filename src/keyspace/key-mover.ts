@@ -5,7 +5,7 @@
  * key reaches is offered, so waits, watches, indexes and what is being freed stay where they are. The walk's own place is in the arena, so
  * any thread can go on with it:
  *
- *   root words, as float64    database, slot, the hash from which on keys are left, and the position in the value of that hash
+ *   root words, as float64    database, slot, the first hash that is left, and the position in its value
  */
 import { type BlockMover, EagerMover, moveEnd } from '../memory/block-mover.ts';
 import { rootWord } from '../memory/root-words.ts';

@@ -34,13 +34,15 @@ test.each([
   ['README', ['*.md']],
   ['the manual', ['docs/**/*.md']],
 ])('%s quotes no figure twice', (_, pages) => {
-  const quotes = globSync(pages, { cwd: root }).flatMap((page) => read(page).match(/bench\/results\/\S+ "[^"]+"/g) ?? []);
+  const quote = /bench\/results\/\S+ "[^"]+"/g;
+  const quotes = globSync(pages, { cwd: root }).flatMap((page) => read(page).match(quote) ?? []);
   expect(quotes.filter((quote, at) => quotes.indexOf(quote) !== at)).toEqual([]);
 });
 
 test("sizing.md's example reckons with the figures that the page quotes", () => {
   const page = read('docs/sizing.md');
-  const requestUs = Math.round(Number(/\[([\d.]+)\]\(\S+production\.md "50 clients, µs of the primary"/.exec(page)![1]));
+  const [, quotedUs] = /\[([\d.]+)\]\(\S+production\.md "50 clients, µs of the primary"/.exec(page)!;
+  const requestUs = Math.round(Number(quotedUs));
   const secondsPerGb = Number(/\[([\d.]+)\]\(\S+ "full sync, seconds per GB"/.exec(page)![1]);
   expect(page).toContain(`50,000 × ${requestUs} µs × 2 = ${requestUs / 10}, so`);
   expect(page).toContain(`in the ${6 * secondsPerGb} s that 6 GB take`);

@@ -110,7 +110,8 @@ export async function startFromFile(path: string, port: number, ...directives: r
 }
 
 /** While vitest runs, there is a bundle as new as the sources (build-program.ts). The launcher finds out what there is. */
-function tesseraCommand({ asOperatorsDo = process.env['VITEST'] === undefined, checkout = root, v8Options }: StartOptions = {}) {
+function tesseraCommand(options: StartOptions = {}) {
+  const { asOperatorsDo = process.env['VITEST'] === undefined, checkout = root, v8Options } = options;
   if (v8Options !== undefined) {
     const usual = readFileSync(join(checkout, 'src/node-options.txt'), 'utf8').trim().split(' ');
     const words = [...usual, ...v8Options, join(checkout, 'dist/src/main.js')];

@@ -210,7 +210,7 @@ function keep(call: Call, entry: number, isMended: boolean): void {
   call.changes++;
 }
 
-/** Leaves the payload as the effect, unless others may not know its type or version, or would have to put it right again. */
+/** Logs the payload as it is, unless others may not know its type or version, or would have to repair it again. */
 function logRestore(call: Call, entry: number, isMended: boolean): void {
   const { effects } = call;
   if (!effects.enabled) return;

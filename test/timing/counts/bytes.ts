@@ -1,4 +1,4 @@
-/** Counts what a key adds to `used_memory`, with its share of the tables, as it is written and once it is compressed. */
+/** Counts what a key adds to `used_memory`, with its share of the tables, both plain and compressed. */
 import { keySlot } from '../../../src/base/crc16.ts';
 import { Random } from '../../../src/base/random.ts';
 import { Dictionaries } from '../../../src/cold/dictionaries.ts';

@@ -115,7 +115,8 @@ export class KeyMigrations {
 
   /** A node that has restarted or was promoted with open slots cannot know, and has no mark for its epoch. */
   get mayHaveMovedKeys(): boolean {
-    return this.#hasOpenSlots() && this.#server.pool.control.settings[Setting.openSlotsAreUnused] !== this.#unusedMark();
+    const { settings } = this.#server.pool.control;
+    return this.#hasOpenSlots() && settings[Setting.openSlotsAreUnused] !== this.#unusedMark();
   }
 
   get cachedCount(): number {
