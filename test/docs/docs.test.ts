@@ -34,8 +34,8 @@ test.each([
   ['README', ['*.md']],
   ['the manual', ['docs/**/*.md']],
 ])('%s quotes no figure twice', (_, pages) => {
-  const quote = /bench\/results\/\S+ "[^"]+"/g;
-  const quotes = globSync(pages, { cwd: root }).flatMap((page) => read(page).match(quote) ?? []);
+  const figure = /bench\/results\/\S+ "[^"]+"/g;
+  const quotes = globSync(pages, { cwd: root }).flatMap((page) => read(page).match(figure) ?? []);
   expect(quotes.filter((quote, at) => quotes.indexOf(quote) !== at)).toEqual([]);
 });
 

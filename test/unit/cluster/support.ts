@@ -164,12 +164,13 @@ export class ClusterClient {
     const logger = { warning: (_: string, details: unknown) => this.warnings.push(details) };
     const replication = { isReplica: false, slotMarks: { async announceTaking() {}, async replicated() {} } };
     const stats = { countError: () => undefined };
-    const server = { cluster: this.node, config, logger, replication, stats, settleWrites };
+    const server = { cluster: this.node, config, logger, replication, stats, settleWrites, keyMigrations };
     return new DoorCall(this.session as unknown as Session, server as unknown as Node, reply, Request.of(0, words.map((word) => Buffer.from(word, 'latin1'))));
   }
 }
 
 const settleWrites = async () => () => undefined;
+const keyMigrations = { beforeSetSlot() {} };
 
 function findRow(words: readonly string[]): DoorCommand | string {
   const name = words[0]!.toLowerCase();

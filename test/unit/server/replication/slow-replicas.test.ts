@@ -20,7 +20,7 @@ it('a round leaves if it was closed under the lease, however late its replicas a
   };
   const keeper = new RoundKeeper({
     clock: { uptimeMs: () => nowMs },
-    door: { links: { batches: { queued: [] }, replies: { messages: [] } } },
+    door: { links: { batches: { queued: [] }, marks: { all: [] }, replies: { messages: [] } } },
     pool: { control: { rounds, wakeGatedDoors() {} } },
   } as never);
   for (nowMs of [100, 899, 900]) keeper.close((found) => found(10));
