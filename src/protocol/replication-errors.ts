@@ -19,6 +19,14 @@ export function replicaLacks(command: string): string {
   return `NOMASTERLINK This replica cannot apply the next write, which needs a server that has ${command}`;
 }
 
+/** A Redis logs only the first 255 bytes of this. */
+export function replicaNotAsked(command: string): string {
+  return (
+    `NOMASTERLINK The next write needs ${command}, and the primary cannot ask this replica whether it has that. ` +
+    'Check replica-announce-ip, replica-announce-port, protected-mode and the login'
+  );
+}
+
 export function unsupportedFilter(option: string): string {
   return `ERR Unsupported rdb-filter-only option: ${option}`;
 }

@@ -1,7 +1,12 @@
 /** A Redis or Valkey replica with default settings gets what it can apply, or its link ends. */
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
+import { createServer as createTlsServer } from 'node:tls';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { toldCommands } from '../../src/server/replication/told-commands.ts';
+import { certificates } from '../support/certificates.ts';
+import { claimPort } from '../support/free-port.ts';
 import { hasRedis, hasReference, redisVersion, valkeyVersion } from '../support/redis-binary.ts';
 import type { RespClient } from '../support/resp-client.ts';
 import type { Server } from '../support/server.ts';
@@ -109,9 +114,88 @@ test.runIf(hasRedis())('an address that a replica names is not told the password
     'replica-announce-port': port,
   });
   await run('JSON.SET doc $ 1; SET after 1');
+  await until('its link ends', async () => !(await isLinked(replica)));
+  expect(heard.replaceAll('*1\r\n$8\r\nJSON.SET\r\n', '')).toBe('');
+  expect(primary.log).toContain('-NOAUTH Authentication required');
+});
+
+/** Resolves with whether the replica's link has ended before a write that needs a module. */
+async function stopsUnasked(replica: RespClient, server: Server): Promise<boolean> {
+  await run('JSON.SET doc $ 1; SET last 1');
+  const advice = /needs JSON.SET, and the primary cannot ask .* protected-mode and the login/;
+  const hasGoneOn = async () => (await replica.call('GET', 'last')) !== null;
+  await until('it is refused, or has gone on', async () => advice.test(server.log) || (await hasGoneOn()));
+  return !(await hasGoneOn());
+}
+
+const library = '#!lua name=one\nredis.register_function("one", function() return 1 end)';
+const ofRedis7 =
+  'XADD s MAXLEN ~ 5 * a b; XGROUP CREATE s g 0; XREADGROUP GROUP g c STREAMS s >; XSETID s 9999999999999-0; ' +
+  'RPUSH l a b; LMPOP 1 l LEFT; ZADD z 1 a; ZMPOP 1 z MIN';
+const ofNewer = `${ofRedis7}; HSETEX h EX 900 FIELDS 2 a 1 b 2; HEXPIRE h 900 FIELDS 1 a; HGETDEL h FIELDS 1 b`;
+
+for (const [name, isThere, start, lines] of [
+  ['Redis', hasRedis(), startRedis, ofRedis7],
+  ['Redis 8.8', hasReference(), startReference, ofNewer],
+  ['Valkey', valkeyVersion() !== undefined, startValkey, ofNewer],
+] as const) {
+  test.runIf(isThere)(`a ${name} that cannot be asked gets what its greeting vouches for, and no more`, async () => {
+    const [replica, server] = await follow(start, { 'replica-announce-port': String(await claimPort()) });
+    await client.call('FUNCTION', 'LOAD', 'REPLACE', library);
+    await run(`${lines}; SET after 1`);
+    await until('it has gone on', async () => (await replica.call('GET', 'after')) === '1');
+    expect([await stopsUnasked(replica, server), server.log.includes('CRITICAL')]).toEqual([true, false]);
+    expect(primary.log).toMatch(/needs JSON.SET, and it cannot be asked .*ECONNREFUSED.*replica-announce-ip/);
+    // The server has all that its greeting is taken to tell.
+    const greeting = { isRedis8: start === startReference, valkeyVersion: name === 'Valkey' ? valkeyVersion()! : '' };
+    expect(await replica.call('COMMAND', 'INFO', ...toldCommands(greeting))).not.toContain(null);
+  });
+}
+
+test.runIf(hasRedis())(
+  "a replica whose address leads to the primary does not pass for the primary's equal",
+  async () => {
+    const announced = { 'replica-announce-port': String(primary.address.port) };
+    expect(await stopsUnasked(...(await follow(startRedis, announced)))).toBe(true);
+  },
+);
+
+test.runIf(hasRedis())('a replica without a port is guarded too', async () => {
+  const [replica, server] = await follow(startRedis);
+  await replica.call('CONFIG', 'SET', 'port', '0');
+  await replica.call('CLIENT', 'KILL', 'TYPE', 'master');
+  await until('it is back', async () => String(await client.call('INFO', 'replication')).includes('port=0,'));
+  expect(await stopsUnasked(replica, server)).toBe(true);
+});
+
+test.runIf(hasReference())('a replica that could not answer for a while goes on without a full sync', async () => {
+  const [replica, server] = await follow(startReference);
+  await replica.call('CONFIG', 'SET', 'maxclients', '1');
+  await run('XADD s 1-1 a b; XDELEX s IDS 1 1-1; SET after 1');
+  await until('it is refused', () => server.log.includes('needs XDELEX, and the primary cannot ask'));
+  await replica.call('CONFIG', 'SET', 'maxclients', '100');
   await until('it has gone on', async () => (await replica.call('GET', 'after')) === '1');
-  expect(heard).toBe('*1\r\n$8\r\nJSON.SET\r\n');
-  expect(primary.log).toContain('cannot be asked whether it has JSON.SET');
+  expect([await replica.call('XLEN', 's'), server.log.match(/Full resync from/g)]).toEqual([0, ['Full resync from']]);
+});
+
+test('a replica is asked over TLS if its link uses TLS', async () => {
+  const secure = await startTessera({ shards: 1, tls: true, config: { save: '', 'repl-diskless-sync-delay': '0' } });
+  const heard: string[] = [];
+  const { certFile, keyFile } = certificates();
+  const named = createTlsServer({ cert: readFileSync(certFile), key: readFileSync(keyFile) }, (socket) => {
+    socket.on('error', () => undefined).on('data', (bytes) => heard.push(String(bytes)));
+  });
+  await once(named.listen(0, '127.0.0.1'), 'listening');
+  const [link, writer] = [await connect(secure, 'tls'), await connect(secure)];
+  onTestFinished(async () => {
+    await secure.kill();
+    named.close();
+  });
+  await link.call('REPLCONF', 'listening-port', (named.address() as AddressInfo).port, 'capa', 'psync2');
+  link.call('PSYNC', '?', '-1').catch(() => undefined);
+  await until('it is online', async () => String(await writer.call('INFO', 'replication')).includes('state=online'));
+  await writer.call('JSON.SET', 'doc', '$', 1);
+  await until('it is asked', () => heard.join('').includes('JSON.SET'));
 });
 
 const lacksXdelex = Number.parseFloat(redisVersion() ?? '') < 8.2;

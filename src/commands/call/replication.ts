@@ -88,6 +88,10 @@ export interface ReplicaFacts {
   readonly checksCommands?: boolean;
   /** Whether it is a Valkey that has types of its own in data sets. */
   readonly isValkey?: boolean;
+  /** What its greeting tells of a Redis or Valkey. */
+  readonly hasToldPort?: boolean;
+  readonly valkeyVersion?: string;
+  readonly isRedis8?: boolean;
   /** The name of a synchronous replica among those who elect, and whether it may be in sync. */
   readonly syncName?: string;
   readonly isSyncEligible?: boolean;

@@ -22,7 +22,7 @@ const options = new CommandOptions<Answering, DoorCall>({ unknown: (call, i) => 
   .on('listening-port', 1, (_, call, i) => {
     const port = call.int(i);
     if (!(port >= 0 && port <= portMax)) return call.fail(errors.notInteger);
-    introduce(call, { port });
+    introduce(call, { port, hasToldPort: true });
   })
   .on('ip-address', 1, (_, call, i) => introduce(call, { ip: call.text(i) }))
   .on('capa', 1, (_, call, i) => {
@@ -32,6 +32,7 @@ const options = new CommandOptions<Answering, DoorCall>({ unknown: (call, i) => 
     if (capability === 'uncompressed') introduce(call, { takesUncompressed: true });
     if (capability === 'value-compression') introduce(call, { compressesValues: true });
     if (capability === 'checks-commands') introduce(call, { checksCommands: true });
+    if (capability === 'rdb-channel-repl') introduce(call, { isRedis8: true });
     if (capability === 'sync-replica') introduce(call, { isSyncEligible: true });
   })
   .on('ack', 1, (answering, call, i) => {
@@ -73,7 +74,10 @@ const options = new CommandOptions<Answering, DoorCall>({ unknown: (call, i) => 
     introduce(call, { wantsNoData: true, wantsFunctions: wanted.length > 0 });
   })
   // Only Valkey's replicas tell their version.
-  .on('version', 1, (_, call, i) => introduce(call, { isValkey: Number.parseInt(call.latin1(i)) >= ownTypesVersion }))
+  .on('version', 1, (_, call, i) => {
+    const valkeyVersion = call.latin1(i);
+    introduce(call, { valkeyVersion, isValkey: Number.parseInt(valkeyVersion) >= ownTypesVersion });
+  })
   .on('set-cluster-node-id', 1, (_, call, i) => {
     const { cluster } = call.server;
     const nodeId = call.latin1(i);

@@ -9,7 +9,7 @@ import { moduleName } from '../../persistence/rdb/module-data.ts';
 import { RdbType, valkeyTypes } from '../../persistence/rdb/rdb-types.ts';
 import type { Backlog } from '../../replication/backlog.ts';
 
-const needs = { redis7: 'FUNCTION', references: 'XDELEX', producers: 'XCFGSET', tessera: 'GROUP' } as const;
+export const needs = { redis7: 'FUNCTION', references: 'XDELEX', producers: 'XCFGSET', tessera: 'GROUP' } as const;
 
 const needsOfRdbTypes = new Map<number, string>([
   [RdbType.streamListpacks4, needs.producers],

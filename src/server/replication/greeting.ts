@@ -26,7 +26,7 @@ export interface Question {
  * The version that this replica claims to be. Valkey sends replicas of this version a newer form of data sets, which
  * holds things that the older form cannot.
  */
-const valkeyVersion = '9.2.0';
+export const valkeyVersion = '9.2.0';
 const acceptedPong = /^(\+|-NOAUTH|-NOPERM|-ERR operation not permitted)/;
 
 /** Sends the questions, and takes their replies. The reply to `last` is left to the caller. */

@@ -14,6 +14,8 @@ export type StreamGuard = (backlog: Backlog, end: number) => number;
 export class Replica {
   readonly session: Session;
   port = 0;
+  /** Whether it has told its port, which is 0 if it has none of the kind that its link uses. */
+  hasToldPort = false;
   /** The address that it connects from, or another that it announces. */
   ip: string;
   /** What the replica understands: a data set whose end is told by a mark, and a new history id when it goes on. */
@@ -28,6 +30,9 @@ export class Replica {
   guard: StreamGuard | undefined;
   /** Whether it is a Valkey with types of its own in data sets, which reads none of Redis's newer ones. */
   isValkey = false;
+  /** The version that Valkey tells from 8.0 on, and whether it has a capability that came with Redis 8.0. */
+  valkeyVersion = '';
+  isRedis8 = false;
   /**
    * Whether it asked with PSYNC. It is told the id of the history then, and has to say now and then how far it is. Who sends SYNC is told
    * nothing, and says nothing.
