@@ -8,6 +8,8 @@ const mayBeCommand = /^(?:[a-z]+|-[hpas]|--help)$/.test(words[0] ?? '');
 const exitCode = mayBeCommand ? await (await import('./cli/run-command.ts')).runCommand(words) : undefined;
 if (exitCode !== undefined) {
   process.exitCode = exitCode;
+} else if (words.join() === '--keep-settings') {
+  await (await import('./cli/setting-keeper.ts')).keepSettings();
 } else if (words.some((word) => /^(?:redis|valkey)s?:\/\//.test(word))) {
   // As a configuration error, the URL would be shown with its password.
   process.stderr.write(

@@ -22,6 +22,7 @@ import { DatabaseLimits } from './database-limits.ts';
 import { DefinitionStore } from './definition-store.ts';
 import { DoorFigures } from './door-figures.ts';
 import { HotKeys, hotKeyUsers } from './hot-keys.ts';
+import { ImportGuards } from './import-guards.ts';
 import { KeyAccesses } from './key-accesses.ts';
 import { Layout } from './layout.ts';
 import { LeftoverSlots } from './leftover-slots.ts';
@@ -213,6 +214,7 @@ export class Control {
   readonly rollCalls: RollCalls;
   readonly memory: MemoryReports;
   readonly databaseLimits: DatabaseLimits;
+  readonly importGuards: ImportGuards;
   readonly backgroundBudget: BackgroundBudget;
   /** These hold for each shard the uptime at which active expiry last left nothing due, and that of its next sample for INFO. */
   readonly expiryDoneMs: Float64Array;
@@ -333,6 +335,7 @@ export class Control {
     this.userLines = new SharedValue<readonly string[]>(layout, userLinesBytes, []);
     this.audit = new AuditQueue(layout);
     this.reports = new ReportQueue(layout);
+    this.importGuards = new ImportGuards(layout);
     this.hotKeysOf = layout.each(shardCount, (ofShard) => hotKeyUsers.map(() => new HotKeys(ofShard)));
     this.keyAccessesOf = layout.each(shardCount, (ofShard) => new KeyAccesses(ofShard));
   }

@@ -18,7 +18,7 @@
  *
  * Run: consecutive commands of one client
  *   0  the client's position
- *   1  database | RESP version << 16 | restrictedContext | RequestFlag bits << 20
+ *   1  database | RESP version << 16 | restrictedContext | importContext | RequestFlag bits << 20
  *   2  number of commands
  *   3  offset of its bytes among the argument bytes
  *   4  its number. A door numbers all runs in the order in which it has read them
@@ -189,6 +189,8 @@ export interface BigRequest {
 
 /** This bit of a context says that the client's user may not do everything. It changes no command's way. */
 export const restrictedContext: number = 1 << 18;
+/** This bit says that the client is an import, whose writes are guarded (import-guards.ts). */
+export const importContext: number = 1 << 19;
 
 export function packContext(db: number, resp: 2 | 3, flags: number): number {
   return db | (resp << 16) | (flags << 20);

@@ -3,7 +3,7 @@
  * any time, so that INFO answers while the shard is busy. A reader may see a counter one command old.
  *
  *   counters | per reason: queued, waited | errors by prefix | other errors: count, and 32 bytes of prefix | per door: shared reads
- *   | per database: hits, misses, evictions, writes
+ *   | per database: hits, misses, evictions
  *   | per command: calls, usec, rejected, failed | per command: latency histogram | per database: mean time to live
  *   | a bit per command: whether it has been counted | per slot of the shard: usec, bytes in, bytes out
  */
@@ -124,7 +124,7 @@ const readersMax = 129;
 const firstDatabaseCount = firstReaderCount + readersMax * perReader;
 const perCommand = 4;
 const perSlot = 3;
-const perDatabase = 4;
+const perDatabase = 3;
 
 /** Returns the counter of a door's commands that were queued for a reason. */
 export function queuedCounterOf(reason: Reason): number {
@@ -318,11 +318,6 @@ export class ShardStats {
     this.#countInDatabase(db, 2, 1);
   }
 
-  /** Counts a client's command that has changed data. Tools that copy data use CLIENT NO-TOUCH, and are left out. */
-  countWrite(db: number): void {
-    this.#countInDatabase(db, 3, 1);
-  }
-
   /** Hidden databases have no counts. */
   #countInDatabase(db: number, figure: number, count: number): void {
     const at = firstDatabaseCount + db * perDatabase + figure;
@@ -332,10 +327,6 @@ export class ShardStats {
   databaseCounts(db: number): { hits: number; misses: number; evictions: number } {
     const at = firstDatabaseCount + db * perDatabase;
     return { hits: this.f64[at]!, misses: this.f64[at + 1]!, evictions: this.f64[at + 2]! };
-  }
-
-  writeCount(db: number): number {
-    return this.f64[firstDatabaseCount + db * perDatabase + 3]!;
   }
 
   // Slots, by their place among those of the shard.

@@ -19,7 +19,7 @@ const tlsAlert = 0x15;
 export class Connection {
   protected readonly socket: Socket;
   readonly #waiting: Waiting[] = [];
-  #failure: LinkError | undefined;
+  #failure: Error | undefined;
   #hasAnswered = false;
 
   /** The socket's timeout is how long the node may be silent while a reply is due. */
@@ -66,7 +66,7 @@ export class Connection {
     first.resolve(first.replies);
   }
 
-  protected fail(error: LinkError): void {
+  protected fail(error: Error): void {
     this.#failure ??= error;
     this.socket.destroy();
     for (const { reject } of this.#waiting.splice(0)) reject(this.#failure);

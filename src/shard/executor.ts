@@ -33,6 +33,7 @@ import type { EffectReaders } from './effect-readers.ts';
 import type { MemoryGuard } from '../eviction/memory-guard.ts';
 import { reservedBytesOf } from '../eviction/queued-writes.ts';
 import { assertHeldDataStays, forbiddenRemovals } from './held-data.ts';
+import { refuseImportWrite, tripImportGuards } from './import-writes.ts';
 import { logsOrdinarySizes, reportIfLarge } from './large-commands.ts';
 import { freeAllUnlinked } from './memory-limit.ts';
 import { redirectMoving } from './moving-slot.ts';
@@ -47,6 +48,8 @@ export const Extra = {
   reads: 1 << 8,
   /** Clients wait for keys, or the run's may have to. */
   waits: 1 << 9,
+  /** The client is an import, whose writes are guarded. */
+  imports: 1 << 10,
 } as const;
 
 export interface ExecutorParts {
@@ -73,6 +76,7 @@ export class Executor {
   #mayRefuse = true;
   /** Whether the command in hand has carried others, which have counted what they have changed. */
   #hasParts = false;
+  #isForWaiter = false;
   /** The memory that a handler has last asked for in vain. */
   #lackedBytes: Float = 0;
   readonly #shard: ShardParts;
@@ -123,7 +127,8 @@ export class Executor {
     takeLines(call);
     const isRedirected = call.presencePolicy !== 0 && redirectMoving(call);
     let reservedBytes = this.#isLimited && !isRedirected ? reservedBytesOf(call) : 0;
-    if (isRedirected || (this.#isLimited && !this.#isAllowed(flagsOf[id]!))) {
+    const isImport = (this.#accounting.extras & Extra.imports) !== 0;
+    if (isRedirected || (isImport && refuseImportWrite(call)) || (this.#isLimited && !this.#isAllowed(flagsOf[id]!))) {
       this.#countRejected();
     } else {
       // A transaction may yet be aborted.
@@ -234,9 +239,7 @@ export class Executor {
     if (changeMark.isSet && !this.#hasParts) {
       const count = changeCountOf(call);
       stats.f64[Counter.changes]! += count;
-      // A read changes data too when it finds a key expired. A primary's stream does not tell who has written.
-      const isWrite = count > 0 && (flagsOf[call.id]! & CommandFlag.write) !== 0 && call.nowMs !== 0;
-      if (isWrite && !call.noTouch && !this.#accounting.isInternal) stats.countWrite(call.db);
+      if (call.control.importGuards.areUsed && count > 0 && this.#isOfOrdinaryClient()) tripImportGuards(call);
     }
     const replyBytes = this.#stream.written(this.#reply) - written;
     if (this.#looksAtSizes || (replyBytes > maxRingCommandBytes && !this.#accounting.isInternal)) {
@@ -278,6 +281,18 @@ export class Executor {
     const refusal = this.refusalOf(flags) || (this.#parts.memory.fullDatabase(this.#call) < 0 ? '' : errors.oom);
     if (refusal !== '') this.#call.fail(refusal);
     return refusal === '';
+  }
+
+  /** Executes the command of a waiting client, within the run of another. */
+  executeForWaiter(): void {
+    this.#isForWaiter = true;
+    this.executeAllowed();
+    this.#isForWaiter = false;
+  }
+
+  #isOfOrdinaryClient(): boolean {
+    const { extras, isInternal } = this.#accounting;
+    return this.#isForWaiter || ((extras & Extra.imports) === 0 && !isInternal);
   }
 
   /** A suspended script has not ended. */

@@ -2,7 +2,14 @@
  * What holds for the commands that a shard executes next: their client's database, protocol and flags, and what is done
  * beside them. A run of a part enters it, and so does a direct command. Mostly it is that of the last command.
  */
-import { contextDb, contextFlags, contextResp, RequestFlag, restrictedContext } from '../channel/records.ts';
+import {
+  contextDb,
+  contextFlags,
+  contextResp,
+  importContext,
+  RequestFlag,
+  restrictedContext,
+} from '../channel/records.ts';
 import { Counter } from '../channel/shard-stats.ts';
 import type { Call } from '../commands/call/call.ts';
 import type { Accounting } from './accounting.ts';
@@ -64,6 +71,7 @@ export class RunContext {
     accounting.beginRun();
     let extras = (flags & (RequestFlag.internal | RequestFlag.replay)) === 0 ? use.begin() : 0;
     if ((flags & RequestFlag.tracked) !== 0) extras |= Extra.reads;
+    if ((context & importContext) !== 0) extras |= Extra.imports;
     const servesWaiters = readers.hasWaiters && !executor.isMidTransaction;
     if (servesWaiters || (flags & RequestFlag.mayWait) !== 0) extras |= Extra.waits;
     accounting.extras = extras;

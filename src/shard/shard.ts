@@ -132,7 +132,7 @@ export class Shard {
     call.host = {
       refusalOfWrite: (flags) => executor.refusalOf(flags),
       fullDatabase: () => memory.fullDatabase(call),
-      executePart: () => (waiters.isServing ? executor.executeAllowed() : executor.executePart()),
+      executePart: () => (waiters.isServing ? executor.executeForWaiter() : executor.executePart()),
       handover,
       waits: waiters,
       tasks: this.long,

@@ -36,7 +36,8 @@ export interface Use {
 export const withoutExample: Readonly<Record<string, RegExp>> = {
   'they need a cluster, a group or another server':
     /^(cluster|group|sentinel|trimslots|asking|readonly|readwrite|migrate|failover|p?sync|replconf|(replica|slave)of)/,
-  'only nodes send them': /^(_ft\.|_ts\.|ft\._|client\|(act-as|relay|import-source)|pubsub\|(patterns|receivers))/,
+  'only nodes send them':
+    /^(_ft\.|_ts\.|ft\._|client\|(act-as|relay|import-(guard|source))|pubsub\|(patterns|receivers))/,
   'they write files, or end or hold up clients':
     /^(bg|save|backup|shutdown|quit|monitor|client\|pause|config\|rewrite|acl\|(load|save)|module\|(un)?load)|\|kill$/,
   'they are for people who look into a server':

@@ -1,5 +1,5 @@
 /** What the commands that operate a cluster refuse, what they keep, and how they go on after an interruption. The tests share two nodes. */
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { cpSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
@@ -249,6 +249,14 @@ describe('rebalance', () => {
     expect([await a.call('DBSIZE'), await b.call('DBSIZE')]).toEqual([2, 2]);
     expect(await succeeds('rebalance', [a.name])).toContain('Nothing to do.');
     expect(await a.call('CONFIG', 'GET', 'cluster-slot-stats-enabled')).toEqual(['cluster-slot-stats-enabled', 'no']);
+  });
+
+  test('puts the statistics of slots back when it is killed while it measures', async () => {
+    const setting = async () => ((await a.call('CONFIG', 'GET', 'cluster-slot-stats-enabled')) as string[])[1];
+    const words = [launcher, 'cluster', 'rebalance', a.name, '--by', 'load', '--seconds', '60'];
+    const child = spawn('sh', words, { stdio: 'ignore' });
+    await until('it measures', async () => (await setting()) === 'cpu').finally(() => child.kill('SIGKILL'));
+    await until('the setting is back', async () => (await setting()) === 'no');
   });
 
   test.runIf(isLong)('evens out load', async () => {

@@ -232,7 +232,7 @@ describe.runIf(isLong)('what must not pass as a success', () => {
     expect(output).toMatch(/evicts keys[^]*clients can switch[^]*All changes so far were copied\. The target has evicted \d+ keys/);
     const following = new Following([urlOf(source), urlOf(target), '--until-quiet', '4']);
     await following.says(/Copied/);
-    await run(to, ['CLIENT NO-TOUCH ON', 'DEL key:1', 'CLIENT NO-TOUCH OFF']);
+    await run(to, ['CLIENT IMPORT-GUARD ON', 'DEL key:1', 'RESET']);
     expect(await following.outcome).toMatchObject({ code: 1, errors: expect.stringContaining('lacks 1 key') });
   });
 

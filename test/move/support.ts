@@ -43,14 +43,15 @@ export async function expectEqual(...urls: readonly string[]): Promise<void> {
 /** `tessera import --follow`, while it runs. */
 export class Following {
   output = '';
+  pid = 0;
   readonly #outcome: Promise<Outcome>;
   /** What it has complained of, once it has ended. */
   #errors: string | undefined;
-  #interrupt = (): void => undefined;
+  #interrupt: (signal?: NodeJS.Signals) => void = () => undefined;
 
   constructor(words: readonly string[]) {
-    this.#outcome = runProgram(['import', '--follow', ...words], (output, interrupt) => {
-      [this.output, this.#interrupt] = [output, interrupt];
+    this.#outcome = runProgram(['import', '--follow', ...words], (output, interrupt, pid) => {
+      [this.output, this.#interrupt, this.pid] = [output, interrupt, pid];
     }).then((outcome) => {
       this.#errors = outcome.errors;
       return outcome;
@@ -68,6 +69,10 @@ export class Following {
   /** Resolves once it has ended by itself. */
   get outcome(): Promise<Outcome> {
     return this.#outcome;
+  }
+
+  signal(name: NodeJS.Signals): void {
+    this.#interrupt(name);
   }
 
   /** Presses Ctrl-C. */

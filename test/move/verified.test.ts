@@ -1,5 +1,7 @@
 /** An import says that clients can switch, and ends with 0, only when the target has what the source has. */
+import { existsSync, readFileSync } from 'node:fs';
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { isAlive } from '../../src/base/is-alive.ts';
 import { longBytes } from '../../src/cli/move/resp-reader.ts';
 import { runProgram } from '../support/cluster-command.ts';
 import { isLong, longOnly } from '../support/long-run.ts';
@@ -55,6 +57,11 @@ async function urlWith(rules: string): Promise<string> {
   return urlOf(source, '', 'mover:word@');
 }
 
+function childrenOf(pid: number): number[] {
+  const path = `/proc/${pid}/task/${pid}/children`;
+  return existsSync(path) ? (readFileSync(path, 'utf8').match(/\d+/g) ?? []).map(Number) : [];
+}
+
 async function expectSameData(): Promise<void> {
   expect(await to.call('DEBUG', 'DIGEST')).toBe(await from.call('DEBUG', 'DIGEST'));
 }
@@ -67,7 +74,7 @@ describe.each(hasRedis() ? ['redis', ...longOnly('tessera')] : ['tessera'])('fro
     await run(from, ['SET rate 1 EX 5000', 'HSET session a 1', 'EXPIRE session 5000']);
     const following = await inSync(await urlWith(rules));
     // These stand for expiry, and so must not count as a client's writes.
-    await run(to, ['CLIENT NO-TOUCH ON', 'PEXPIRE rate 0', 'PEXPIRE session 0', 'CLIENT NO-TOUCH OFF']);
+    await run(to, ['CLIENT IMPORT-GUARD ON', 'PEXPIRE rate 0', 'PEXPIRE session 0', 'RESET']);
     await run(from, ['INCR rate', 'HSET session b 2']);
     await following.says(/can switch[^]*can switch/);
     expect(await to.call('TTL', 'rate')).toBeGreaterThan(0);
@@ -79,7 +86,7 @@ describe.each(hasRedis() ? ['redis', ...longOnly('tessera')] : ['tessera'])('fro
     await run(from, ['SET session old', 'SET brief 1 PX 3600000']);
     const following = await inSync(urlOf(source), ...options);
     // Reads, expiry and writes to another database do not stop it.
-    await run(to, ['CLIENT NO-TOUCH ON', 'PEXPIRE brief 1', 'CLIENT NO-TOUCH OFF']);
+    await run(to, ['CLIENT IMPORT-GUARD ON', 'PEXPIRE brief 1', 'RESET']);
     await until('the key has expired', async () => (await to.call('GET', 'brief')) === null);
     await run(to, ['SELECT 7', 'SET other 1', 'DEL other', 'SELECT 0']);
     await run(from, ['DEL brief']);
@@ -135,13 +142,31 @@ describe.each(hasRedis() ? ['redis', ...longOnly('tessera')] : ['tessera'])('fro
   test.each([
     ['+@all', 'CLIENT TRACKING', ''],
     ['+@all -client', 'keyspace events', 'AE'],
-  ])('with %s, --enable-events uses %s, so that a kill would leave the setting at %j', async (rules, way, classes) => {
+  ])('with %s, --enable-events uses %s, with the setting at %j until it ends', async (rules, way, classes) => {
     const setting = async () => (await from.call('CONFIG', 'GET', 'notify-keyspace-events') as string[])[1];
     const following = await inSync(await urlWith(rules), '--scan', '--enable-events');
     expect([await setting(), following.output]).toEqual([classes, expect.stringContaining(`by SCAN and ${way}`)]);
     await run(from, ['SET late 1']);
     await following.end();
     expect([await setting(), await to.call('GET', 'late')]).toEqual(['', '1']);
+  });
+
+  test('the setting is put back when the import is killed', async () => {
+    const setting = async () => ((await from.call('CONFIG', 'GET', 'notify-keyspace-events')) as string[])[1];
+    await run(from, [setEvents('x')]);
+    const following = await inSync(await urlWith('+@all -client'), '--scan', '--enable-events');
+    expect(await setting()).toBe('AE');
+    const children = childrenOf(following.pid);
+    following.signal('SIGKILL');
+    await until('the setting is back', async () => (await setting()) === 'x');
+    await until('no process is left', () => !children.some(isAlive));
+  });
+
+  test('a setting that somebody else has changed meanwhile stays', async () => {
+    const following = await inSync(await urlWith('+@all -client'), '--scan', '--enable-events');
+    await run(from, [setEvents('AKE')]);
+    await following.end();
+    expect(await from.call('CONFIG', 'GET', 'notify-keyspace-events')).toEqual(['notify-keyspace-events', 'AKE']);
   });
 
   test.runIf(isLong)('changes that events tell of need no comparison of all keys, and one that is only counted does', async () => {

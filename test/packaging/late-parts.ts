@@ -60,6 +60,7 @@ const noServer = /^tessera [a-z ]+: .*No such file or directory/;
 /** The command line of `tessera` that loads a part, and its answer. */
 const wordsByPart: Readonly<Record<string, readonly [line: string, answer: RegExp]>> = {
   'src/shared/run-command.js': ['--help', /^Usage: tessera /],
+  'src/shared/setting-keeper.js': ['--keep-settings', /^\[\]\n$/],
   'src/shared/completion.js': ['completion bash -- doc', /^doctor\n$/],
   'src/shared/backup-command.js': ['backup -s /no/socket -', noServer],
   'src/shared/archive-command.js': ['archive list file:///no/archive', /^tessera archive: .*there is no /],

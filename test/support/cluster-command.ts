@@ -15,17 +15,19 @@ export interface Outcome {
   readonly errors: string;
 }
 
+type OnOutput = (output: string, interrupt: (signal?: NodeJS.Signals) => void, pid: number) => void;
+
 /** Runs `tessera cluster`; `onOutput` sees what has come so far, and the process. */
-export async function tessera(words: readonly string[], onOutput?: (output: string, interrupt: () => void) => void): Promise<Outcome> {
+export async function tessera(words: readonly string[], onOutput?: OnOutput): Promise<Outcome> {
   return await runProgram(['cluster', ...words], onOutput);
 }
 
-export async function runProgram(words: readonly string[], onOutput?: (output: string, interrupt: () => void) => void, environment = {}): Promise<Outcome> {
+export async function runProgram(words: readonly string[], onOutput?: OnOutput, environment = {}): Promise<Outcome> {
   const child = spawn('sh', [launcher, ...words], { stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, REDISCLI_AUTH: undefined, npm_lifecycle_event: undefined, ...environment } });
   let [output, errors] = ['', ''];
   child.stdout.on('data', (chunk: Buffer) => {
     output += chunk.toString();
-    onOutput?.(output, () => child.kill('SIGINT'));
+    onOutput?.(output, (signal = 'SIGINT') => child.kill(signal), child.pid!);
   });
   child.stderr.on('data', (chunk: Buffer) => (errors += chunk.toString()));
   const [code] = (await once(child, 'close')) as [number | null];

@@ -4,6 +4,7 @@ import { SLOT_COUNT } from '../../base/crc16.ts';
 import type { Reply } from '../connect.ts';
 import { parsePairs } from '../replies.ts';
 import { slotsIn } from '../slot-ranges.ts';
+import { TemporarySettings } from '../temporary-settings.ts';
 import { CommandError } from '../usage.ts';
 import { ignoring } from './fleet.ts';
 import type { Fleet } from './fleet.ts';
@@ -29,12 +30,12 @@ const directive = 'cluster-slot-stats-enabled';
 /** Counts keys and bytes. Bytes are measured if `isExact` and the node can do so; else each of a node's keys counts as its average. */
 export async function measureSizes(fleet: Fleet, members: readonly Member[], isExact: boolean): Promise<SlotSizes> {
   const sizes = { keys: new Float64Array(SLOT_COUNT), bytes: new Float64Array(SLOT_COUNT) };
-  await onEachOwner(members, async (node) => {
+  await onEachOwner(fleet, members, async (node, settings) => {
     const slots = slotsIn(node.slots);
     const isTessera = node.info.has('tessera_version');
     // Other servers count memory by slot from their start on, or not at all.
-    const read = (): Promise<Figures> => slotStats(fleet, node);
-    const figures = await (isExact && isTessera && node.figures.keys > 0 ? whileCounting(fleet, node, 'mem', read) : read());
+    if (isExact && isTessera && node.figures.keys > 0) await startCounting(fleet, settings, node, 'mem');
+    const figures = await slotStats(fleet, node);
     const counts = figures.size > 0
       ? slots.map((slot) => figures.get(slot)?.get('key-count') ?? 0)
       : await fleet.pipeline(node, slots.map((slot) => ['CLUSTER', 'COUNTKEYSINSLOT', String(slot)]));
@@ -52,7 +53,8 @@ export async function measureSizes(fleet: Fleet, members: readonly Member[], isE
 /** Returns the microseconds of CPU time a second that commands take in each slot, measured over `sampleMs`. */
 export async function measureLoad(fleet: Fleet, members: readonly Member[], sampleMs: number): Promise<Weights> {
   const weights = new Float64Array(SLOT_COUNT);
-  await onEachOwner(members, async (node) => await whileCounting(fleet, node, 'cpu', async () => {
+  await onEachOwner(fleet, members, async (node, settings) => {
+    await startCounting(fleet, settings, node, 'cpu');
     const before = await slotStats(fleet, node);
     if (before.get(node.slots[0]!.start)?.has('cpu-usec') !== true) {
       throw new CommandError(`${node.name} does not tell the load of each slot (${directive}): rebalance --by memory instead`);
@@ -61,28 +63,31 @@ export async function measureLoad(fleet: Fleet, members: readonly Member[], samp
     for (const [slot, after] of await slotStats(fleet, node)) {
       weights[slot] = Math.max(0, Number(after.get('cpu-usec')) - Number(before.get(slot)?.get('cpu-usec') ?? 0)) * 1000 / sampleMs;
     }
-  }));
+  });
   if (weights.every((weight) => weight === 0)) throw new CommandError(`there was no load in ${sampleMs / 1000} s: rebalance --by memory instead`);
   return weights;
 }
 
-/** Measures all nodes with slots at once. A failure is thrown only when all have ended, and so have their settings back. */
-async function onEachOwner(members: readonly Member[], measure: (node: Member) => Promise<void>): Promise<void> {
-  const outcomes = await Promise.allSettled(members.filter(hasSlots).map(measure));
+/** Measures all nodes with slots at once. A failure is thrown only when all have ended, and have their settings back. */
+async function onEachOwner(
+  fleet: Fleet,
+  members: readonly Member[],
+  measure: (node: Member, settings: TemporarySettings) => Promise<void>,
+): Promise<void> {
+  const settings = new TemporarySettings();
+  const outcomes = await Promise.allSettled(members.filter(hasSlots).map((node) => measure(node, settings)));
+  for (const failure of await settings.undo()) fleet.report.note(failure);
   for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
 }
 
-/** Runs `read` while the node counts a metric by slot, if it can be made to. */
-async function whileCounting<T>(fleet: Fleet, node: Member, metric: 'mem' | 'cpu', read: () => Promise<T>): Promise<T> {
+/** Has the node count a metric by slot, if it can be made to. */
+async function startCounting(fleet: Fleet, settings: TemporarySettings, node: Member, metric: string): Promise<void> {
   const before = await fleet.setting(node, directive);
-  if (before === undefined || before === 'yes' || before.includes(metric)) return await read();
-  const set = async (value: string): Promise<boolean> => await fleet.call(node, 'CONFIG', 'SET', directive, value).catch(ignoring(/./)) !== undefined;
+  if (before === undefined || before === 'yes' || before.includes(metric)) return;
+  const { from: address, access } = await fleet.routeTo(node);
   // Valkey and early versions of Redis know only yes and no.
-  const isSet = await set(before === 'no' ? metric : `${before} ${metric}`) || await set('yes');
-  try {
-    return await read();
-  } finally {
-    if (isSet) await set(before);
+  for (const value of [before === 'no' ? metric : `${before} ${metric}`, 'yes']) {
+    if ((await settings.change({ server: node.name, address, access, directive, value })) === undefined) return;
   }
 }
 

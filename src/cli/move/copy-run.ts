@@ -5,11 +5,12 @@
  *   without      listen for changes → SCAN and DUMP → rounds: copy the keys that have changed
  */
 import { formatAmount, formatCount, formatKeys, plural } from '../amounts.ts';
+import { TemporarySettings } from '../temporary-settings.ts';
 import { CommandError } from '../usage.ts';
-import { ClientWrites, type WriteCounts } from './client-writes.ts';
 import type { Definitions } from './definitions.ts';
 import { EventFeed } from './event-feed.ts';
 import { Evictions } from './evictions.ts';
+import type { ImportGuard } from './import-guard.ts';
 import { KeyCopier } from './key-copier.ts';
 import type { KeySets } from './key-sets.ts';
 import type { ImportRequest } from './requests.ts';
@@ -29,8 +30,8 @@ export interface RunParts {
   readonly databases: ReadonlyMap<number, number>;
   readonly definitions: Definitions;
   readonly progress: Progress;
-  /** These outlast the run, since the next one empties the target. */
-  readonly writeCounts: WriteCounts;
+  /** Undefined with --merge, where the target is meant to have other writers. */
+  readonly guard: ImportGuard | undefined;
 }
 
 /** So many changed keys are remembered during a scan before they are copied. */
@@ -47,10 +48,10 @@ export class CopyRun {
   readonly #copier: KeyCopier;
   readonly #verifier: Verifier;
   #evictions: Evictions | undefined;
-  #clientWrites: ClientWrites | undefined;
   /** The feeds, with the database that each stream has selected. */
   #replicas: { readonly feed: ReplicaFeed; db: number }[] = [];
   readonly #listeners: EventFeed[] = [];
+  readonly #settings = new TemporarySettings();
   #replay: StreamReplay | undefined;
   #layoutDueMs = 0;
   #timer: NodeJS.Timeout | undefined;
@@ -72,8 +73,6 @@ export class CopyRun {
   /** Finds the way to the source's keys and changes, and leaves the target as it is. Throws CommandError if there is none. */
   async begin(): Promise<void> {
     const { request, source, databases, progress } = this.#parts;
-    // With --merge the target is meant to have other writers.
-    if (request.existingKeys !== 'merge') this.#clientWrites = await ClientWrites.watch(this.#parts, this.#writer);
     const total = [...source.databases].reduce((sum, [db, { keys }]) => sum + (databases.has(db) ? keys : 0), 0);
     this.#timer = setInterval(() => {
       if (this.keyCount > 0) progress.show(this.keyCount / total, `${formatCount(this.keyCount)} of ${formatKeys(total)}`);
@@ -83,7 +82,7 @@ export class CopyRun {
     if (refusal) progress.note(`${source.name} does not allow PSYNC (${refusal}), so its keys are scanned`);
     if (request.existingKeys === 'flush') {
       if (refusal !== undefined || request.follows) await this.#copier.tryOut(refusal !== undefined);
-      await this.#writer.tryOut();
+      await this.#writer.tryOut([...databases.values()][0]!);
     }
     if (refusal !== undefined) await this.#listen();
   }
@@ -101,12 +100,7 @@ export class CopyRun {
     await this.#writer.drain();
     clearInterval(this.#timer);
     await source.checkLayout();
-    await this.checkClients();
-  }
-
-  /** Throws CommandError if clients have begun to write to the target. */
-  async checkClients(): Promise<void> {
-    await this.#clientWrites?.expectNone();
+    await this.#parts.guard?.check(target);
   }
 
   /** Resolves with the number of keys that the target has evicted, where it may. Throws CommandError. */
@@ -156,8 +150,7 @@ export class CopyRun {
       this.#layoutDueMs = performance.now() + layoutCheckMs;
     }
     const infos = await source.infos('replication', 'keyspace');
-    // After the source's offsets are read, so that no change which came after a client's write is repeated.
-    await this.checkClients();
+    await this.#parts.guard?.check(target);
     const added = request.databases === undefined ? [...keyCountsOf(infos).keys()].find((db) => !databases.has(db)) : undefined;
     if (added !== undefined) throw new StartOver(`${source.name} has begun to use database ${added}`);
     if (this.#replay !== undefined) {
@@ -167,12 +160,10 @@ export class CopyRun {
     const repeated = this.#replay === undefined ? await this.#hearEvents() : await this.#repeatStreams(infos.map((info) => Number(info.get('master_repl_offset'))));
     const copied = this.#copier.changedCount;
     if (wrong !== undefined) this.#copier.noteChanges(wrong);
-    if (this.#copier.changedCount > 0) await this.checkClients();
     for (const [db, keys] of await this.#copier.copyChanged(this.#replay !== undefined)) {
       for (const key of keys) this.#verifier.noteChange(db, key);
     }
     await this.#writer.drain();
-    if (repeated + copied > 0 || wrong !== undefined) await this.checkClients();
     if (wrong === undefined) await this.#compareIfFull();
     return repeated || copied;
   }
@@ -181,9 +172,8 @@ export class CopyRun {
     this.#verifier.close();
     clearInterval(this.#timer);
     for (const { feed } of this.#replicas.splice(0)) feed.close();
-    for (const listener of this.#listeners.splice(0)) {
-      await listener.close().catch(() => this.#parts.progress.note(`notify-keyspace-events of ${this.#parts.source.name} could not be put back`));
-    }
+    for (const listener of this.#listeners.splice(0)) listener.close();
+    for (const failure of await this.#settings.undo()) this.#parts.progress.note(failure);
   }
 
   /** Resolves with the reason if a node refuses. */
@@ -215,8 +205,9 @@ export class CopyRun {
 
   async #listen(): Promise<void> {
     const { request, source, progress } = this.#parts;
+    const settings = request.enablesEvents ? this.#settings : undefined;
     for (const node of request.follows ? source.nodes : []) {
-      const listener = new EventFeed(source, node, request.enablesEvents, (db, key) => this.#copier.noteChange(db, key));
+      const listener = new EventFeed(source, node, settings, (db, key) => this.#copier.noteChange(db, key));
       this.#listeners.push(listener);
       await listener.open();
       if (listener.formerSetting !== undefined) {

@@ -6,6 +6,8 @@
  * Events may also stop, or never come for some kinds of writes. The setting, the statistics and the count of changes give reasons to doubt them.
  */
 import { type Fields, pairsOf } from '../../health/info-fields.ts';
+import { addressText } from '../cluster/cluster-view.ts';
+import type { TemporarySettings } from '../temporary-settings.ts';
 import { CommandError } from '../usage.ts';
 import { LinkError } from '../link-errors.ts';
 import { Link } from './link.ts';
@@ -48,7 +50,8 @@ export class EventFeed {
   formerSetting: string | undefined;
   readonly #side: Side;
   readonly #node: Node;
-  readonly #enablesEvents: boolean;
+  /** Undefined if the feed may not turn events on. */
+  readonly #settings: TemporarySettings | undefined;
   readonly #onChange: (db: number | undefined, key: string) => void;
   #link: Link | undefined;
   /** The connection whose invalidations are redirected to the link. */
@@ -61,10 +64,15 @@ export class EventFeed {
   /** The setting as it was when the feed was opened. */
   #classes: string | undefined;
 
-  constructor(side: Side, node: Node, enablesEvents: boolean, onChange: (db: number | undefined, key: string) => void) {
+  constructor(
+    side: Side,
+    node: Node,
+    settings: TemporarySettings | undefined,
+    onChange: (db: number | undefined, key: string) => void,
+  ) {
     this.#side = side;
     this.#node = node;
-    this.#enablesEvents = enablesEvents;
+    this.#settings = settings;
     this.#onChange = onChange;
   }
 
@@ -104,25 +112,22 @@ export class EventFeed {
     return { unannounced: kinds, isDeaf, doubt: doubt && `${this.#side.name} ${doubt}` };
   }
 
-  /** Ends the feed, and puts the setting back. */
-  async close(): Promise<void> {
-    this.#hangUp();
-    if (this.formerSetting === undefined) return;
-    const link = await Link.open(this.#node.address, this.#node.access, 0);
-    await link.call('CONFIG', 'SET', setting, this.formerSetting).finally(() => link.close());
+  close(): void {
+    this.#link?.close();
+    this.#tracker?.close();
   }
 
   async #subscribe(): Promise<void> {
-    const [side, node, enablesEvents, onChange] = [this.#side, this.#node, this.#enablesEvents, this.#onChange];
+    const [side, node, settings, onChange] = [this.#side, this.#node, this.#settings, this.#onChange];
     const classes = this.#classes = await this.#setting();
     const areOn = classes !== undefined && /A/.test(classes) && /[KE]/.test(classes);
     await side.retrying(async () => {
-      this.#hangUp();
+      this.close();
       const link = this.#link = await Link.open(node.address, node.access, 0);
-      // Tracking comes before a change of the setting, since it ends with the connection even if the import is killed.
+      // Tracking comes first, since it changes nothing for the source's other clients.
       if (!areOn && await this.#track(link, onChange)) return;
-      if (!areOn && enablesEvents) await this.#enableEvents(classes);
-      if (!areOn && !enablesEvents && classes !== undefined) {
+      if (!areOn && settings !== undefined) await this.#enableEvents(settings, classes);
+      if (!areOn && settings === undefined && classes !== undefined) {
         throw new CommandError(`${side.name} allows neither PSYNC nor CLIENT TRACKING, and its keyspace events are off: add --enable-events, or set ${setting} to AE`);
       }
       this.isUnsure = classes === undefined;
@@ -130,12 +135,15 @@ export class EventFeed {
     });
   }
 
-  async #enableEvents(classes: string | undefined): Promise<void> {
+  async #enableEvents(settings: TemporarySettings, classes: string | undefined): Promise<void> {
     const side = this.#side;
     if (classes === undefined) {
       throw new CommandError(`${side.name} does not allow CONFIG, so --enable-events cannot work: leave it out`);
     }
-    await side.call(this.#node, 0, 'CONFIG', 'SET', setting, `${classes}AE`);
+    const { address, access } = this.#node;
+    const server = 'host' in address ? addressText(address.host, address.port) : address.socketPath;
+    const failure = await settings.change({ server, address, access, directive: setting, value: `${classes}AE` });
+    if (failure !== undefined) throw new CommandError(`${setting} of ${server} could not be set: ${failure}`);
     this.formerSetting = classes;
     this.#classes = await this.#setting();
   }
@@ -151,11 +159,6 @@ export class EventFeed {
 
   async #setting(): Promise<string | undefined> {
     return pairsIn(await this.#side.tryCall(this.#node, 0, 'CONFIG', 'GET', setting)).get(setting) as string | undefined;
-  }
-
-  #hangUp(): void {
-    this.#link?.close();
-    this.#tracker?.close();
   }
 
   async #track(link: Link, onChange: (db: undefined, key: string) => void): Promise<boolean> {

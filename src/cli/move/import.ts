@@ -3,10 +3,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { formatCount, plural } from '../amounts.ts';
 import type { Terminal } from '../terminal.ts';
 import { CommandError } from '../usage.ts';
-import type { WriteCounts } from './client-writes.ts';
 import { CopyRun } from './copy-run.ts';
 import { type Copied, Definitions } from './definitions.ts';
 import { Following, roundMs } from './following.ts';
+import { ImportGuard } from './import-guard.ts';
 import { KeySets } from './key-sets.ts';
 import type { ImportRequest } from './requests.ts';
 import { durationText, Progress } from './progress.ts';
@@ -27,7 +27,7 @@ export class Import {
   readonly #copied: Copied = { libraries: new Map(), indexes: new Map() };
   /** The target's databases that hold keys of this import alone, and may be emptied for another run. */
   readonly #ownDatabases = new Set<number>();
-  readonly #writeCounts: WriteCounts = new Map();
+  readonly #guard: ImportGuard | undefined;
   /** This rejects when the import is to end at once. */
   readonly #abort = Promise.withResolvers<never>();
   #isTouched = false;
@@ -39,6 +39,7 @@ export class Import {
   constructor(request: ImportRequest, terminal: Terminal) {
     this.#request = request;
     this.#progress = new Progress(terminal);
+    this.#guard = request.existingKeys === 'merge' ? undefined : new ImportGuard(this.#progress);
   }
 
   /** Throws CommandError. */
@@ -50,7 +51,8 @@ export class Import {
     void watched(this.#abort.promise);
     for (const name of signals) process.on(name, () => this.#interrupt());
     try {
-      target = await Side.open(this.#request.target, { patienceMs, onBreak, followsFailover: true });
+      const guard = this.#guard;
+      target = await Side.open(this.#request.target, { patienceMs, onBreak, followsFailover: true, guard });
       this.#progress.say(`From ${source.name} (${source.description}) into ${target.name} (${target.description})`);
       for (;;) {
         const reason = await this.#runOnce(source, target);
@@ -85,8 +87,7 @@ export class Import {
       source, target, databases, progress, copied: this.#copied, replaces: request.existingKeys !== 'refuse', dictionaries: request.dictionaries,
       skipsUnsupported: request.skipsUnsupported,
     });
-    const writeCounts = this.#writeCounts;
-    const run = new CopyRun({ request, source, target, databases, definitions, progress, writeCounts });
+    const run = new CopyRun({ request, source, target, databases, definitions, progress, guard: this.#guard });
     const work = async (): Promise<void> => {
       const startMs = performance.now();
       await this.#expectRoom(source, target, databases);
@@ -111,10 +112,6 @@ export class Import {
       return await Promise.race([watched(work()), this.#abort.promise]).then(() => undefined);
     } catch (error) {
       if (!(error instanceof StartOver) || this.#isToEnd) throw error;
-      // The next run empties the target. One that has restarted or moved slots cannot tell of its clients.
-      await run.checkClients().catch((reason: unknown) => {
-        if (!(reason instanceof StartOver)) throw reason;
-      });
       return error.message;
     } finally {
       this.#isFollowing = false;
@@ -123,14 +120,20 @@ export class Import {
   }
 
   async #expectRoom(source: Side, target: Side, databases: ReadonlyMap<number, number>): Promise<void> {
-    const { existingKeys } = this.#request;
     refuseUnfit(source, target, databases);
     for (const [db, { keys }] of source.databases) if (!databases.has(db)) this.#progress.note(`database ${db} of ${source.name} is left out, with ${plural(keys, 'key')}`);
     for (const db of databases.keys()) if (!source.databases.has(db)) await source.expectDatabase(db);
+    for (const db of databases.values()) await target.expectDatabase(db);
+    // An import that is refused must not arm the guards of another one anew.
+    this.#expectEmpty(target, target.databases, databases);
+    await this.#guard?.arm(target, databases.values());
+    this.#expectEmpty(target, keyCountsOf(await target.infos('keyspace')), databases);
+  }
+
+  #expectEmpty(target: Side, counts: ReadonlyMap<number, KeyCounts>, databases: ReadonlyMap<number, number>): void {
     for (const db of databases.values()) {
-      await target.expectDatabase(db);
-      const keys = target.databases.get(db)?.keys ?? 0;
-      if (keys === 0 || existingKeys !== 'refuse' || this.#ownDatabases.has(db)) continue;
+      const keys = counts.get(db)?.keys ?? 0;
+      if (keys === 0 || this.#request.existingKeys !== 'refuse' || this.#ownDatabases.has(db)) continue;
       throw new CommandError(`database ${db} of ${target.name} has ${plural(keys, 'key')}: choose another with --db, keep them with --merge, or remove them with --flush`);
     }
   }
@@ -139,7 +142,7 @@ export class Import {
   async #empty(run: CopyRun, target: Side, databases: ReadonlyMap<number, number>): Promise<void> {
     const dbs = this.#request.existingKeys === 'merge' ? [] : [...new Set([...databases.values(), ...this.#ownDatabases])];
     if (dbs.some((db) => target.databases.has(db))) await run.checkSnapshots();
-    await run.checkClients();
+    await this.#guard?.check(target);
     this.#isTouched = true;
     for (const db of dbs) {
       if (target.databases.has(db) || this.#ownDatabases.has(db)) for (const node of target.nodes) await target.call(node, db, 'FLUSHDB', 'ASYNC');

@@ -3,9 +3,11 @@ import { type Access, type Address, authWords, openSocket } from '../connect.ts'
 import { Connection } from '../connection.ts';
 import { expectIdentity } from '../identity.ts';
 import { LinkError, Refusal } from '../link-errors.ts';
+import { CommandError } from '../usage.ts';
 import { bytesOf, commandText, ErrorReply, type Sink, type Value } from './resp-reader.ts';
 
-const passingErrors = /^(?:LOADING|BUSY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|MOVED|ASK|READONLY|NOREPLICAS|NOSYNCREPLICAS) /;
+const passingErrors = /^(?:LOADING|BUSY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|MOVED|ASK|REDIRECT|READONLY|NOREPLICAS|NOSYNCREPLICAS) /;
+const guardError = 'IMPORTGUARD ';
 const connectMsMax = 10_000;
 export const silenceMsMax = 60_000;
 /** The name that CLIENT LIST shows. */
@@ -61,6 +63,10 @@ export class Link extends Connection {
   }
 
   protected override take(value: Value): void {
+    if (value instanceof ErrorReply && value.text.startsWith(guardError)) {
+      const reason = value.text.slice(guardError.length);
+      return this.fail(new CommandError(`the target says that ${reason}, so nothing more is copied`));
+    }
     const isPassing = value instanceof ErrorReply && passingErrors.test(value.text);
     if (isPassing && !(this.givesRedirects && redirectOf(value) !== undefined)) return this.fail(new LinkError(value.text));
     if (this.onMessage !== undefined && Array.isArray(value) && (value[0] === 'message' || value[0] === 'pmessage')) return this.onMessage(value as Value[]);

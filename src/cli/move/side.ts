@@ -52,6 +52,8 @@ export interface SideOptions {
   readonly electionMs?: number;
   /** Whether another member of a group may take the place of its primary. Cursors and offsets do not outlive that. */
   readonly followsFailover?: boolean;
+  /** For an import whose writes the side guards (import-guard.ts). `follow` has to accept a group's new primary. */
+  readonly guard?: { follow(primaries: readonly Node[]): Promise<void> } | undefined;
   /** Whether `ask` follows slots that move. Otherwise they make a command wait, and then throw StartOver. */
   readonly followsRedirects?: boolean;
   /** The nodes to use, in the place of those that the endpoint names. */
@@ -144,6 +146,15 @@ export class Side {
   /** The keys of each database that had some when the side was opened. */
   get databases(): Map<number, KeyCounts> {
     return keyCountsOf(this.nodes.map(({ info }) => info));
+  }
+
+  /** Resolves with the members of a group that answer, without the primary. */
+  async otherMembers(): Promise<Node[]> {
+    const access = memberAccess(this.#endpoint.access, this.#identity);
+    const addresses = this.kind === 'group' ? this.#members : [];
+    const outcomes = await Promise.allSettled(addresses.map((address) => nodeAt({ address, access, slots: [] })));
+    const nodes = outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? [outcome.value] : []));
+    return nodes.filter(({ info }) => info.get('run_id') !== this.info.get('run_id'));
   }
 
   /** Whether both sides have a process in common. */
@@ -275,8 +286,7 @@ export class Side {
       if (this.#isClosed) throw new CommandError(`the links to ${this.name} are closed`);
       const known = links.get(db);
       if (known === undefined) {
-        const { openSink, followsRedirects = false } = this.#options;
-        const fresh = Link.open(node.address, node.access, db, openSink).then((link) => Object.assign(link, { givesRedirects: followsRedirects }));
+        const fresh = this.#openLink(node, db);
         links.set(db, fresh);
         return await fresh;
       }
@@ -286,6 +296,14 @@ export class Side {
       if (links.get(db) === known) await this.#compareLayout();
       if (links.get(db) === known) links.delete(db);
     }
+  }
+
+  async #openLink({ address, access }: Node, db: number): Promise<Link> {
+    const { openSink, followsRedirects = false, guard } = this.#options;
+    const link = await Link.open(address, access, db, openSink);
+    link.givesRedirects = followsRedirects;
+    if (guard !== undefined) await link.tryCall('CLIENT', 'IMPORT-GUARD', 'ON');
+    return link;
   }
 
   async #patiently<T>(work: () => Promise<T>, beforeRetry: () => Promise<void>): Promise<T> {
@@ -306,6 +324,7 @@ export class Side {
 
   async #compareLayout(): Promise<void> {
     const { nodes } = await this.#layout();
+    await this.#options.guard?.follow(nodes);
     if (this.kind === 'group' && this.#options.followsFailover === true) Object.assign(this.nodes[0]!, { address: nodes[0]!.address, access: nodes[0]!.access });
     else if (signatureOf(nodes) !== signatureOf(this.nodes)) throw new StartOver(`${this.name} has restarted, failed over or moved slots`);
   }

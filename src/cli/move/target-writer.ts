@@ -52,11 +52,6 @@ export class TargetWriter {
   onDoubt: ((db: number, words: readonly string[]) => void) | undefined;
   /** Called with a key that the target has kept, since its RESTORE had no REPLACE. */
   onBusyKey: ((key: string) => void) | undefined;
-  /** Called when some commands have been answered. Nothing more is written if it rejects. */
-  onAnswered: (() => Promise<void>) | undefined;
-  /** The commands that have been sent, and those of them that have been answered. */
-  sentCount = 0;
-  answeredCount = 0;
   readonly #target: Side;
   readonly #pace: Pace;
   readonly #lanes = new Map<Node, Lane[]>();
@@ -76,11 +71,11 @@ export class TargetWriter {
   }
 
   /** Throws CommandError if a node of the target bars the commands that write keys. Neither of these writes one. */
-  async tryOut(): Promise<void> {
+  async tryOut(db: number): Promise<void> {
     const target = this.#target;
     for (const node of target.nodes) {
       const key = target.unusedKeyOf(node);
-      const replies = await target.use(node, 0, (link) => link.ask([['SET', key, '', 'XX'], ['RESTORE', key, '0', '']]));
+      const replies = await target.use(node, db, (link) => link.ask([['SET', key, '', 'XX'], ['RESTORE', key, '0', '']]));
       const refusal = replies.find((reply) => reply instanceof ErrorReply && /^NOPERM|unknown command/.test(reply.text)) as ErrorReply | undefined;
       if (refusal !== undefined) throw new CommandError(`${target.name} says: ${refusal.text}`);
     }
@@ -139,7 +134,6 @@ export class TargetWriter {
   /** Sends a value in pieces, which wait in a list under its key until RESTORE joins them. */
   async restoreLong(db: number, key: string, expiresAt: string, payload: LongPayload): Promise<void> {
     await this.drain();
-    this.sentCount++;
     await this.#target.use(this.#target.nodeOf(key), db, async (link) => {
       await link.call('UNLINK', key);
       const head = commandText(['RPUSH', key]).replace('*2', '*3');
@@ -151,8 +145,6 @@ export class TargetWriter {
       }
       await this.#expect(link, key, link.ask([['RESTORE', key, expiresAt, '', 'REPLACE', 'ABSTTL', 'JOIN']]));
     });
-    this.answeredCount++;
-    await this.onAnswered?.();
   }
 
   async #expect(link: Link, key: string, replies: Promise<Value[]>): Promise<void> {
@@ -180,7 +172,6 @@ export class TargetWriter {
     if (commands.count === 0) return;
     const chunk = commands.take();
     if (this.#failure !== undefined) return;
-    this.sentCount += chunk.count;
     this.#unansweredBytes += chunk.bytes.length;
     lane.unanswered.push(chunk);
     lane.carrier?.replies.push(watched(lane.carrier.link.send(chunk.bytes, chunk.count)));
@@ -214,8 +205,6 @@ export class TargetWriter {
     if (replies.some(isAmiss)) {
       await Promise.all(commandsIn(chunk).flatMap((words, at) => (isAmiss(replies[at]!) ? [this.#settle(lane.db, words, replies[at]!)] : [])));
     }
-    this.answeredCount += chunk.count;
-    await this.onAnswered?.();
     this.#unansweredBytes -= chunk.bytes.length;
     this.#change.resolve();
   }

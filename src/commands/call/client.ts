@@ -95,6 +95,8 @@ export interface ClientModes {
   asking: boolean;
   /** Whether the client follows redirects, as it has told by CLIENT CAPA. */
   redirects: boolean;
+  /** `importContext` (channel/records.ts) after CLIENT IMPORT-GUARD ON, else 0. */
+  importBit?: number;
   /** Whether the connection carries the commands of many clients of another node, which applies their limits. */
   isShared?: boolean;
   /** The fieldsets that HIMPORT has prepared; undefined if there are none. */

@@ -43,6 +43,7 @@ export interface AnyDoorNode {
   /** Counters of what the door executes and refuses. */
   readonly stats: ShardStats;
   readonly replication: Pick<Replication, 'isReplica'>;
+  readonly pool: { readonly control: Pick<Control, 'importGuards'> };
 
   /** Notes that a command has met a defect of ours. It was answered with an error and has changed nothing. `details` help to find the defect. */
   noteDefect(command: string, error: unknown, details?: object): void;
@@ -71,7 +72,7 @@ export interface Node extends AnyDoorNode {
   /** The shards' keyspaces, whose counts may be read at any time. */
   readonly pool: {
     readonly keyspaces: readonly Keyspace[];
-    readonly control: Pick<Control, 'locks' | 'settings' | 'shardCount'>;
+    readonly control: Pick<Control, 'importGuards' | 'locks' | 'settings' | 'shardCount'>;
   };
   /** Takes in what shards have reported so far. */
   takeReports(): void;

@@ -5,6 +5,7 @@ import { actAs } from './auth.ts';
 import { clientHelp } from './client-help.ts';
 import { info, kill, list } from './client-list.ts';
 import { addCapabilities, importSource, noEvict, noTouch, pause, setInfo, setReplies, unblock, unpause } from './client-modes.ts';
+import { importGuard } from './client-import-guard.ts';
 import { setName } from './client-name.ts';
 import { relay } from './client-relay.ts';
 import { cacheNext, showRedirect, showTracking, track } from './client-tracking.ts';
@@ -48,6 +49,13 @@ export const client = containerRow('client', {
       arity: 2, flags: own, changesNothing: true,
       since: '5.0.0', summary: 'Tells the id of the connection.', syntax: 'CLIENT ID',
       execute: (call) => call.reply.integer(call.session.id),
+    }),
+    anyDoorRow('import-guard', {
+      arity: -3, flags: [...own, 'no_multi'],
+      since: '9.0.0', summary: 'Keeps an import from overwriting what clients write.',
+      syntax: 'CLIENT IMPORT-GUARD <ON | ARM index [index ...] | CHECK index [index ...]>',
+      isInternal: true,
+      execute: importGuard,
     }),
     clientRow('import-source', {
       arity: 3, flags: own,

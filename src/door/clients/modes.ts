@@ -14,6 +14,8 @@ export class Modes {
   asking = false;
   /** Whether a replica outside a cluster may answer -REDIRECT, which CLIENT CAPA redirect allows (slot-decision.ts). */
   redirects = false;
+  /** `importContext` (channel/records.ts) after CLIENT IMPORT-GUARD ON, else 0. */
+  importBit = 0;
   /** Whether the connection stands for a client of another member (CLIENT RELAY), to which that member applies `timeout`. */
   isRelayed = false;
   /** Whether the connection carries the commands of many clients of another node, which applies their limits. */
@@ -69,6 +71,7 @@ export class Modes {
     this.resp = 2;
     this.noEvict = false;
     this.noTouch = false;
+    this.importBit = 0;
     this.readonlyMode = false;
     this.asking = false;
     this.isCachingSwitched = false;

@@ -160,7 +160,8 @@ export class Session implements Client, ConnectionOwner {
     return packContext(modes.db, modes.resp,
       (modes.isSilent ? RequestFlag.silent : 0) | (modes.noTouch ? RequestFlag.noTouch : 0) | (modes.tracksReads ? RequestFlag.tracked : 0) |
       (who.isReplaying ? RequestFlag.replay : 0) | (who.isInternal ? RequestFlag.internal : 0) | (who.isPrimary ? RequestFlag.stream : 0) |
-      (this.wait.isPrefetched ? RequestFlag.prefetched : 0)) | (who.isRestricted ? restrictedContext : 0);
+      (this.wait.isPrefetched ? RequestFlag.prefetched : 0)) | (who.isRestricted ? restrictedContext : 0) |
+      modes.importBit;
   }
 
   /** Whether the client gets push messages, which have to fit in with its replies. */

@@ -1,6 +1,6 @@
 /**
  * Writes the section `databases` of INFO, which only this server has: a line for each database that has a limit, holds
- * data, or has been used.
+ * data, or has been read.
  */
 import { allStats } from './info-source.ts';
 import type { Field, InfoContext } from './section.ts';
@@ -11,21 +11,19 @@ export function databaseFields(context: InfoContext): readonly Field[] {
   const fields: Field[] = [];
   for (let db = 0; db < keyspaces[0]!.databaseCount; db++) {
     const limit = values['database-maxmemory'].find((each) => each.db === db);
-    let [usedBytes, evictions, hits, misses, writes] = [0, 0, 0, 0, 0];
+    let [usedBytes, evictions, hits, misses] = [0, 0, 0, 0];
     for (const { accounts } of keyspaces) usedBytes += accounts.usedBytes(db);
     for (const one of stats) {
       const counts = one.databaseCounts(db);
       evictions += counts.evictions;
       hits += counts.hits;
       misses += counts.misses;
-      writes += one.writeCount(db);
     }
-    if (limit === undefined && usedBytes + evictions + hits + misses + writes === 0) continue;
+    if (limit === undefined && usedBytes + evictions + hits + misses === 0) continue;
     fields.push([
       `database_${db}`,
       `used_bytes=${usedBytes},max_bytes=${limit?.limitBytes ?? 0},policy=${policyOf(context, db)},` +
-      `evictions=${evictions},hits=${hits},misses=${misses}` +
-        `,writes=${writes}`,
+      `evictions=${evictions},hits=${hits},misses=${misses}`,
     ]);
   }
   return fields;

@@ -29,6 +29,10 @@ export class DoorView implements AnyDoorNode {
     this.#news = news;
   }
 
+  get pool(): AnyDoorNode['pool'] {
+    return this.#node.pool;
+  }
+
   get door(): AnyDoorNode['door'] {
     return this.#node.door;
   }

@@ -30,6 +30,7 @@ const argumentsOf: Readonly<Record<string, string>> = {
   'module|unload': 'x', 'psubscribe': 'x*', 'psync': '? -1', 'publish': 'x y', 'replicaof': 'no one',
   'script|debug': 'no', 'select': '1', 'shutdown': 'abort', 'slaveof': '127.0.0.1 PORT', 'spublish': 'x y', 'ssubscribe': 'x', 'subscribe': 'x',
   'wait': '1 10', 'waitaof': '1 1 10', 'client|act-as': 'default x', 'client|relay': 'member 1 default name 0 2 0 0',
+  'client|import-guard': 'arm 0',
   'ft.create': 'i schema t text', 'ft.alter': 'i schema add n numeric', 'ft.dropindex': 'none', 'ft.drop': 'none', 'ft.aliasadd': 'a i', 'ft.aliasupdate': 'a i',
   'ft.aliasdel': 'a', 'ft.info': 'i', 'ft.tagvals': 'i t', 'ft.search': 'i word', 'ft.aggregate': 'i *', 'ft.explain': 'i word', 'ft.explaincli': 'i word',
   'ft.aliaslist': 'i', 'ft.synupdate': 'i g word', 'ft.syndump': 'i', 'ft.dictadd': 'd word', 'ft.dictdel': 'd word', 'ft.dictdump': 'd', 'ft.spellcheck': 'i word',
