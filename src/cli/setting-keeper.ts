@@ -1,4 +1,4 @@
-/** The child process of temporary-settings.ts: it changes settings, and puts them back when its standard input closes. */
+/** The child process of temporary-settings.ts: it changes settings, and puts them back when its input closes. */
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, withClient } from './connect.ts';

@@ -170,6 +170,7 @@ export class Door {
     });
     const turn = this.#turn = new Turn({
       ...common, intake: new Intake(dispatcher, services), dispatcher, deliveries, defects, keyWaits, alone, local, rollCall, timer, soon: given.soon,
+      leftovers: this.#leftovers,
       checks, router,
     });
     sessions.onChange = this.refusals.onChange = onStricter;

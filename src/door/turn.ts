@@ -18,6 +18,7 @@ import { Check, type Checks } from './checks.ts';
 import type { ClientDefects } from './client-defects.ts';
 import type { KeyWaits } from './clients/key-waits.ts';
 import { invalidateBeforeClose } from './clients/last-invalidation.ts';
+import type { Leftovers } from './clients/leftovers.ts';
 import type { Session } from './clients/session.ts';
 import { Wait, waitsForOthers } from './clients/wait.ts';
 import type { CommonParts } from './common-parts.ts';
@@ -42,6 +43,7 @@ export interface TurnParts extends CommonParts {
   readonly deliveries: Deliveries;
   readonly defects: ClientDefects;
   readonly keyWaits: KeyWaits;
+  readonly leftovers: Leftovers;
   readonly alone: LoneTransaction;
   readonly local: LocalCommands;
   readonly rollCall: RollCall;
@@ -402,6 +404,7 @@ export class Turn {
     else if (replies.areUnderWay && connection.output.hasNews) this.#parts.agenda.resume(session);
     else this.#write(session);
     session.relay?.followFlow();
+    if (session.who.relayed !== undefined) this.#parts.leftovers.addIfQuitting(session);
     return session.standIn?.look();
   }
 

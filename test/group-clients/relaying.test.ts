@@ -116,6 +116,26 @@ describe.each<[string, number]>([['replica', 1], ...longOnly<[string, number]>([
     }
   });
 
+  test.each(['closed', 'killed'])('lets no write of a client that was %s replace a later one', async (ending) => {
+    const waitingBytes = async () =>
+      Number(/name=sender .*qbuf=(\d+)/.exec(String(await direct.call('CLIENT', 'LIST')))?.[1]);
+    const sender = await logIn(entry);
+    const [id] = await sender.pipeline([['CLIENT', 'ID'], ['CLIENT', 'SETNAME', 'sender'], ['GET', 'a']]);
+    const keys = ['a', 'b', 'c', 'd'];
+    const lines = [['EVAL', 'while true do end', 1, 'slow'], ...keys.map((key) => ['SET', key, 'old'])];
+    sender.write(Buffer.concat(lines.map((words) => encodeCommand(words))));
+    await until('the writes wait behind the script', async () => (await waitingBytes()) > 0);
+    const before = await waitingBytes();
+    if (ending === 'closed') sender.close();
+    else await client.call('CLIENT', 'KILL', 'ID', Number(id));
+    await until('the primary has been told', async () => (await waitingBytes()) > before);
+    const later = direct.pipeline(keys.map((key) => ['SET', key, 'new']));
+    await (await logIn(primary!)).call('SCRIPT', 'KILL');
+    await later;
+    await until('all is executed', async () => !((await waitingBytes()) > 0));
+    expect(await direct.call('MGET', ...keys)).toEqual(keys.map(() => 'new'));
+  });
+
   test.each(['CLIENT KILL USER worker', 'ACL DELUSER worker'])('lets no job go to a worker that %s has ended', async (ending) => {
     for (let round = 0; round < sized(2, 5); round++) {
       await ask(entry, 'ACL', 'SETUSER', 'worker', 'on', '>word', '~*', '+@all');

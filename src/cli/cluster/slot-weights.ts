@@ -68,7 +68,7 @@ export async function measureLoad(fleet: Fleet, members: readonly Member[], samp
   return weights;
 }
 
-/** Measures all nodes with slots at once. A failure is thrown only when all have ended, and have their settings back. */
+/** Measures all nodes with slots at once. A failure is thrown only when all have their settings back. */
 async function onEachOwner(
   fleet: Fleet,
   members: readonly Member[],

@@ -6,7 +6,8 @@ import { LinkError, Refusal } from '../link-errors.ts';
 import { CommandError } from '../usage.ts';
 import { bytesOf, commandText, ErrorReply, type Sink, type Value } from './resp-reader.ts';
 
-const passingErrors = /^(?:LOADING|BUSY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|MOVED|ASK|REDIRECT|READONLY|NOREPLICAS|NOSYNCREPLICAS) /;
+const passingErrors =
+  /^(?:LOADING|BUSY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|MOVED|ASK|REDIRECT|READONLY|NOREPLICAS|NOSYNCREPLICAS) /;
 const guardError = 'IMPORTGUARD ';
 const connectMsMax = 10_000;
 export const silenceMsMax = 60_000;

@@ -75,7 +75,8 @@ export class TargetWriter {
     const target = this.#target;
     for (const node of target.nodes) {
       const key = target.unusedKeyOf(node);
-      const replies = await target.use(node, db, (link) => link.ask([['SET', key, '', 'XX'], ['RESTORE', key, '0', '']]));
+      const commands = [['SET', key, '', 'XX'], ['RESTORE', key, '0', '']];
+      const replies = await target.use(node, db, (link) => link.ask(commands));
       const refusal = replies.find((reply) => reply instanceof ErrorReply && /^NOPERM|unknown command/.test(reply.text)) as ErrorReply | undefined;
       if (refusal !== undefined) throw new CommandError(`${target.name} says: ${refusal.text}`);
     }

@@ -12,6 +12,7 @@ import { mayWrite } from '../../commands/table/command.ts';
 import { findKeys, KeyList } from '../../commands/table/keys.ts';
 import { arityOf, execId, lookupForClient, lookupSubcommand, Place, placeOf } from '../../commands/table/table.ts';
 import { changesUnnamedKeys } from '../../commands/table/unnamed-keys.ts';
+import { encodeRequest } from '../../protocol/encode-request.ts';
 import { internalRequestLimits } from '../../protocol/request-limits.ts';
 import { ParseStatus, RequestParser } from '../../protocol/request-parser.ts';
 import type { Request } from '../../protocol/request.ts';
@@ -20,6 +21,8 @@ import type { CommonParts } from '../common-parts.ts';
 import { flagsOfCall } from '../requests.ts';
 import type { Session } from './session.ts';
 import { Wait } from './wait.ts';
+
+const quit = encodeRequest('QUIT');
 
 export class Leftovers {
   readonly #parts: Pick<CommonParts, 'control' | 'waiting'>;
@@ -37,6 +40,12 @@ export class Leftovers {
     if (session.who.isInternal || session.standIn !== undefined) return;
     this.#sessions.add(session);
     this.#update(session);
+  }
+
+  /** A member of a group sends QUIT behind the commands of a client that sends no more (forward/group/relay.ts). */
+  addIfQuitting(session: Session): void {
+    const { bytes, end, length } = session.connection.input;
+    if (length >= quit.length && quit.compare(bytes, end - quit.length, end) === 0) this.add(session);
   }
 
   /** Has to be called in each turn. Lets the clients go on that have waited for leftovers of any door. */

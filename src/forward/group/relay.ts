@@ -32,7 +32,7 @@ import type { Primary } from './primary.ts';
 const spareCountMax = 32;
 const publishId = fullNames.indexOf('publish');
 const shardPublishId = fullNames.indexOf('spublish');
-const ping = encodeRequest('PING');
+const [ping, quit] = [encodeRequest('PING'), encodeRequest('QUIT')];
 const [cachingYes, cachingNo] = [encodeRequest('CLIENT', 'CACHING', 'yes'), encodeRequest('CLIENT', 'CACHING', 'no')];
 const subscribing = [['SUBSCRIBE', SubscriptionKind.channel], ['PSUBSCRIBE', SubscriptionKind.pattern], ['SSUBSCRIBE', SubscriptionKind.shardChannel]] as const;
 const confirmation = /^[*>]3\r\n\$\d+\r\n[ps]?(?:un)?subscribe\r\n/;
@@ -67,6 +67,8 @@ export class Relay implements SessionRelay, LinkOwner {
   #missingCount = 0;
   /** Whether the last command on the link was CLIENT CACHING. */
   #isCachingSwitched = false;
+  /** The link on which QUIT has been sent. */
+  #quitLink: Link | undefined;
   #cancelTimeout: (() => void) | undefined;
 
   constructor(primary: Primary, session: Session, move: (action: MoveAction) => void) {
@@ -227,6 +229,20 @@ export class Relay implements SessionRelay, LinkOwner {
     // Only an output that keeps chunks back tells when the client has read. One large write may end without a word.
     const isBehind = output.pendingBytes >= relayPendingBytesMax && output.queuedChunks > 0;
     this.link?.setReading(!isBehind || replies.forwarded === undefined || wait.held !== undefined || input.length > 0);
+    if (this.#session.ended && wait.held === undefined && input.length === 0) this.#tellOfEnd();
+  }
+
+  /**
+   * Tells the primary that the client sends no more, so that later writes wait for its commands (leftovers.ts). The end
+   * of the link would make the primary drop them. A blocking command ends the link all the same (blocking-calls.ts).
+   */
+  #tellOfEnd(): void {
+    const { link } = this;
+    const { forwarded } = this.#session.replies;
+    if (link === undefined || link === this.#quitLink || link.isIdle || this.isListening) return;
+    if (forwarded === undefined || forwarded.blocked !== undefined) return;
+    this.#quitLink = link;
+    link.ask(quit);
   }
 
   refresh(): void {
@@ -241,7 +257,8 @@ export class Relay implements SessionRelay, LinkOwner {
   release(): void {
     const { link } = this;
     const { links, after, waitMsMax } = this.#primary.parts;
-    const isClean = !this.isListening && !this.isOutdated;
+    this.#tellOfEnd();
+    const isClean = !this.isListening && !this.isOutdated && link !== this.#quitLink;
     if (this.isSubscribed) this.#session.subscriptions = undefined;
     if (this.isTracking) this.#session.modes.tracking = undefined;
     this.setListening(false, false);
