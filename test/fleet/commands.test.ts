@@ -256,7 +256,8 @@ describe('rebalance', () => {
     const words = [launcher, 'cluster', 'rebalance', a.name, '--by', 'load', '--seconds', '60'];
     const child = spawn('sh', words, { stdio: 'ignore' });
     await until('it measures', async () => (await setting()) === 'cpu').finally(() => child.kill('SIGKILL'));
-    await until('the setting is back', async () => (await setting()) === 'no');
+    await until('the setting changes', async () => (await setting()) !== 'cpu');
+    expect(await setting()).toBe('no');
   });
 
   test.runIf(isLong)('evens out load', async () => {

@@ -5,6 +5,7 @@ import { ask, detectsFailures, killMembers, settled, startMembers } from '../gro
 import { runProgram } from '../support/cluster-command.ts';
 import { isLong } from '../support/long-run.ts';
 import type { RespClient } from '../support/resp-client.ts';
+import { ReplyError } from '../support/resp-reply.ts';
 import type { Server } from '../support/server.ts';
 import { connect, startTessera } from '../support/start-server.ts';
 import { until } from '../support/until.ts';
@@ -49,6 +50,7 @@ test.each([
 });
 
 describe('the guard of a database', () => {
+  const refused = ['IMPORTGUARD a client has written to database 1', false];
   let importer: RespClient;
 
   beforeAll(async () => {
@@ -60,7 +62,8 @@ describe('the guard of a database', () => {
     await run(importer, ['CLIENT IMPORT-GUARD ARM 1', 'MSET a 1 b 1 c 1']);
   });
 
-  async function expectRefusals(): Promise<void> {
+  /** Resolves with the different replies to some writes of the import, and with whether they have changed data. */
+  async function tryWrites(): Promise<unknown[]> {
     const lines = [
       'SET a 2',
       'SET b 2',
@@ -70,10 +73,9 @@ describe('the guard of a database', () => {
       'CLIENT IMPORT-GUARD CHECK 1',
     ];
     const digest = await to.call('DEBUG', 'DIGEST');
-    for (const reply of await importer.pipeline(lines.map((line) => line.split(' ')))) {
-      expect(reply).toMatchObject({ text: 'IMPORTGUARD a client has written to database 1' });
-    }
-    expect(await to.call('DEBUG', 'DIGEST')).toBe(digest);
+    const replies = await importer.pipeline(lines.map((line) => line.split(' ')));
+    const texts = new Set(replies.map((reply) => (reply instanceof ReplyError ? reply.text : reply)));
+    return [...texts, digest !== (await to.call('DEBUG', 'DIGEST'))];
   }
 
   test.each([
@@ -88,7 +90,7 @@ describe('the guard of a database', () => {
     'FLUSHALL',
   ])('refuses all writes of the import after %s', async (lines) => {
     await run(to, lines.split('; '));
-    await expectRefusals();
+    expect(await tryWrites()).toEqual(refused);
   });
 
   test('notices a waiting client that takes what the import pushes', async () => {
@@ -97,14 +99,14 @@ describe('the guard of a database', () => {
     await until('it waits', async () => String(await importer.call('INFO', 'clients')).includes('blocked_clients:1'));
     await run(importer, ['RPUSH jobs 1']);
     expect(await popped).toEqual(['jobs', '1']);
-    await expectRefusals();
+    expect(await tryWrites()).toEqual(refused);
   });
 
   test('lets the import go on after reads, and after writes that change none of its keys', async () => {
     const library = '#!lua name=one\nredis.register_function("one", function() return 1 end)';
     await run(to, ['COPY elsewhere 1', 'SELECT 1', 'GET a', 'DEL absent', 'SET a 3 NX', 'CONFIG RESETSTAT']);
     await run(to, [['FUNCTION', 'LOAD', 'REPLACE', library]]);
-    await run(importer, ['SET a 2', 'FLUSHDB', 'CLIENT IMPORT-GUARD CHECK 1']);
+    expect(await tryWrites()).toEqual(['OK', 3, true]);
   });
 });
 
@@ -118,19 +120,19 @@ test('an import that may not use the guard writes nothing', async () => {
   expect(await runProgram(words)).toMatchObject({ code: 0 });
 });
 
+/** Runs `work` while the import stands still, so that it cannot notice anything meanwhile. */
+async function unnoticed(following: Following, work: () => Promise<unknown>): Promise<void> {
+  following.signal('SIGSTOP');
+  try {
+    await work();
+    await run(from, ['SET key old']);
+  } finally {
+    following.signal('SIGCONT');
+  }
+}
+
 describe.runIf(isLong)('over several servers', () => {
   afterEach(killMembers);
-
-  /** Runs `work` while the import stands still, so that it cannot notice anything meanwhile. */
-  async function unnoticed(following: Following, work: () => Promise<unknown>): Promise<void> {
-    following.signal('SIGSTOP');
-    try {
-      await work();
-      await run(from, ['SET key old']);
-    } finally {
-      following.signal('SIGCONT');
-    }
-  }
 
   test('a write before a planned failover of a group stays', async () => {
     const members = await startMembers({});

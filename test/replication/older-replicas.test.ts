@@ -195,7 +195,8 @@ test('a replica is asked over TLS if its link uses TLS', async () => {
   link.call('PSYNC', '?', '-1').catch(() => undefined);
   await until('it is online', async () => String(await writer.call('INFO', 'replication')).includes('state=online'));
   await writer.call('JSON.SET', 'doc', '$', 1);
-  await until('it is asked', () => heard.join('').includes('JSON.SET'));
+  await until('it is asked', () => heard.length > 0);
+  expect(heard.join('')).toContain('JSON.SET');
 });
 
 const lacksXdelex = Number.parseFloat(redisVersion() ?? '') < 8.2;
