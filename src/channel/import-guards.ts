@@ -4,7 +4,6 @@
  *
  * Both happen under the locks of the command's keys. So an import's write to a key sees each earlier write to that key.
  */
-import { guardNotArmed, guardTripped } from '../protocol/import-errors.ts';
 import type { Layout } from './layout.ts';
 
 const State = { off: 0, armed: 1, tripped: 2 } as const;
@@ -39,9 +38,11 @@ export class ImportGuards {
     for (let db = 0; db < this.#end[0]!; db++) this.trip(db);
   }
 
-  /** Returns the error for an import's write to a database; '' if it may be executed. */
-  refusalOf(db: number): string {
-    const state = this.#states[db];
-    return state === State.armed ? '' : state === State.tripped ? guardTripped(db) : guardNotArmed(db);
+  isArmed(db: number): boolean {
+    return this.#states[db] === State.armed;
+  }
+
+  isTripped(db: number): boolean {
+    return this.#states[db] === State.tripped;
   }
 }

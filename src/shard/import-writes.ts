@@ -2,6 +2,7 @@
 import type { Call } from '../commands/call/call.ts';
 import { CommandFlag } from '../commands/table/command.ts';
 import { flagsOf, rows } from '../commands/table/table.ts';
+import { importRefused } from '../protocol/import-errors.ts';
 
 /** Holds 1 for each command that writes to a database. Functions belong to the whole server. */
 const writesDatabase = Uint8Array.from(rows, ({ text }, id) =>
@@ -10,9 +11,10 @@ const writesDatabase = Uint8Array.from(rows, ({ text }, id) =>
 
 /** Answers an import's command with an error if its database's guard forbids it. Returns whether it has. */
 export function refuseImportWrite(call: Call): boolean {
-  const refusal = writesDatabase[call.id] === 1 ? call.control.importGuards.refusalOf(call.db) : '';
-  if (refusal !== '') call.fail(refusal);
-  return refusal !== '';
+  const guards = call.control.importGuards;
+  if (writesDatabase[call.id] === 0 || guards.isArmed(call.db)) return false;
+  call.fail(importRefused(call.db, guards.isTripped(call.db)));
+  return true;
 }
 
 /** Trips the guards of the databases that a client's command has just changed. */

@@ -1,6 +1,7 @@
 /** CLIENT IMPORT-GUARD, by which `tessera import` uses the guards of databases (channel/import-guards.ts). */
 import { importContext } from '../../channel/records.ts';
 import * as errors from '../../protocol/errors.ts';
+import { importRefused } from '../../protocol/import-errors.ts';
 import type { AnyDoorCall } from '../call/door-call.ts';
 
 export function importGuard(call: AnyDoorCall): void {
@@ -16,6 +17,6 @@ export function importGuard(call: AnyDoorCall): void {
   const databases = Array.from({ length: call.argc - 3 }, (_, i) => call.int(i + 3));
   if (!databases.every((db) => db >= 0 && db < config.values.databases)) return call.fail(errors.dbIndexOutOfRange);
   if (action === 'arm') for (const db of databases) guards.arm(db);
-  const refusal = databases.map((db) => guards.refusalOf(db)).find((text) => text !== '');
-  return refusal === undefined ? call.reply.ok() : call.fail(refusal);
+  const refused = databases.find((db) => !guards.isArmed(db));
+  return refused === undefined ? call.reply.ok() : call.fail(importRefused(refused, guards.isTripped(refused)));
 }
