@@ -129,7 +129,10 @@ class Pace {
   isBehind(replica: Replica): boolean {
     const { clock, config: { values }, logger, door } = this.#host;
     const { output } = replica.session.connection;
-    if (!isOpen(replica) || output.pendingBytes <= syncWaitingBytesMax) return false;
+    if (!isOpen(replica) || output.pendingBytes <= syncWaitingBytesMax) {
+      this.#seen.delete(replica);
+      return false;
+    }
     const { backlogBytes } = output;
     const atMs = clock.now();
     const seen = this.#seen.get(replica);
