@@ -12,6 +12,7 @@
  */
 import { effectBytesMin, effectLogBytes } from '../base/capacities.ts';
 import { availableMemoryBytes, processLimitBytes, readText } from '../base/host-limits.ts';
+import { trimAllocator } from '../base/large-garbage.ts';
 import { formatBytesHuman } from '../base/memory-size.ts';
 import { memoryReturn, processResidentBytes, residentFileBytes } from '../base/system-memory.ts';
 import { Setting } from '../channel/control.ts';
@@ -35,6 +36,7 @@ import {
   snapshotBytes,
   threadBytes,
 } from './process-budget.ts';
+import { hasSnapshotThread } from './threads/start-thread.ts';
 
 const mib = 2 ** 20;
 /** The shares of the reserve at which writes wait, clients are closed, and a command or a full sync fails. */
@@ -43,6 +45,8 @@ const [waitingShare, closingShare, exhaustedShare] = [1 / 4, 1 / 2, 7 / 8];
 const heldFactor = 1.01;
 /** The same for loaded data above the budget. It is small, since each restart of a full cache adds it again. */
 const loadedFactor = 1.002;
+/** Within the budget loaded data may grow by so much, although this process takes more than the one that it is from. */
+const copyFactor = 1.06;
 /** Loaded data gets more than the budget only once at most this share of it can be compressed or go to disk. */
 const freeableShareMax = 1 / 32;
 /** Commands check the limit from half of it on, or once it is closer than this. The largest string fits. */
@@ -54,13 +58,17 @@ const clientsShareMin = 1 / 4;
 /** No look comes later than it takes to reach the goal at this rate. */
 const bytesPerMs = 2 * mib;
 const [periodMsMin, periodMsMax] = [10, 1000];
-/** The room falls below the data only when it has been lacking for so long, since buffers and garbage pass. */
-const patienceMs = 500;
+/** Heaps and buffers take room from the data only once they have stayed for so long. Until then writes wait. */
+const lastingMs = 1000;
+/** The allocator returns its free pages at most this often. */
+const trimmingMs = 100;
 /** Unless writes wait, garbage is collected no more often. */
 const givingBackMs = 30_000;
+/** Even then the next collection waits for this many times the duration of the last, so that commands go on. */
+const givingBackPauseFactor = 3;
 /** Below this limit of a container Node's own file does not count, which the system can page out. */
 const smallLimitBytes = 256 * mib;
-/** About this much of that file is resident. */
+/** About this much of that file is resident. Pages that the server has unmapped come back with the next load. */
 const usualFileBytes = 28 * mib;
 const warningMs = 60_000;
 /** What the host or the container has left is read this often while the limit is far away, and when it is near. */
@@ -76,7 +84,7 @@ export interface ProcessLimitParts {
     readonly threads: Pick<Host['threads'], 'giveBack'>;
   };
   readonly clients: Pick<ClientEviction, 'closeLargest'>;
-  readonly system?: { readonly residentBytes: () => number; readonly availableBytes: () => number };
+  readonly system?: typeof thisSystem;
 }
 
 /** The resident size by its parts. */
@@ -84,7 +92,9 @@ interface Sizes {
   readonly residentBytes: number;
   /** What counts for maxmemory. */
   readonly dataBytes: number;
-  /** What lies outside the arenas. */
+  /** What the arenas take of it. */
+  readonly arenaBytes: number;
+  /** What lies outside the arenas, with at least the usual part of Node's file. */
   readonly outsideBytes: number;
   /** What the arenas hold beside the data, and cannot give back. */
   readonly lostBytes: number;
@@ -92,7 +102,13 @@ interface Sizes {
   readonly spareBytes: number;
 }
 
-const thisSystem = { residentBytes: processResidentBytes, availableBytes: () => availableMemoryBytes(readText, true) };
+type Measure = 'residentBytes' | 'fileBytes' | 'availableBytes';
+const thisSystem: Record<Measure, () => number> & { readonly hasSnapshotThread: () => boolean } = {
+  hasSnapshotThread,
+  residentBytes: processResidentBytes,
+  fileBytes: () => residentFileBytes() ?? usualFileBytes,
+  availableBytes: () => availableMemoryBytes(readText, true),
+};
 
 /** Returns the size of each shard's effect log. A slow disk fills them all. */
 export function effectLogBytesWithin(limitBytes: number, shardCount: number): number {
@@ -122,14 +138,20 @@ export class ProcessLimit {
   /** The limit less what other processes take of it, and the uptime at which that is read again. */
   #limitBytes = Infinity;
   #limitDueMs = 0;
-  /** The uptime until which the room is not lowered, and the most that it could have been meanwhile. */
-  #lack: { readonly untilMs: number; roomBytes: number } | undefined;
+  /** The least that the process has taken beside the data in this period of `lastingMs`, and in the one before. */
+  #overheadBytes = Infinity;
+  #formerOverheadBytes = Infinity;
+  #periodEndMs = -Infinity;
+  /** The less of the two when the process last had no thread for snapshots. */
+  #snapshotlessBytes = 0;
   /** The least memory outside the arenas since garbage was last collected. */
   #settledBytes = 0;
   /** What clients held at that collection. */
   #settledClientBytes = 0;
   #isGivingBack = false;
   #givenBackMs = -Infinity;
+  #givingTookMs = 0;
+  #trimmedMs = -Infinity;
   /** The memory of clients that were closed, until it has been given back. */
   #closedBytes = 0;
   /** The last uptime at which the resident size was within the goal. */
@@ -165,6 +187,7 @@ export class ProcessLimit {
     const sizes = this.#measure();
     const goalBytes = this.#followLimit(sizes.residentBytes);
     this.#followLoad(sizes.dataBytes);
+    this.#followOverhead(sizes, goalBytes);
     const roomBytes = this.#roomBesideOthers(sizes);
     if (sizes.residentBytes <= goalBytes) this.#withinGoalMs = this.#host.clock.uptimeMs();
     this.#setMarks(sizes, goalBytes, roomBytes);
@@ -176,9 +199,8 @@ export class ProcessLimit {
     this.#timer = setTimeout(this.look, Math.floor(periodMs)).unref();
   };
 
-  #isChanging({ residentBytes, outsideBytes }: Sizes): boolean {
+  #isChanging({ arenaBytes }: Sizes): boolean {
     const nowMs = this.#host.clock.uptimeMs();
-    const arenaBytes = residentBytes - outsideBytes;
     if (arenaBytes !== this.#arenaBytes) this.#changingUntilMs = nowMs + periodMsMax;
     this.#arenaBytes = arenaBytes;
     return this.#shared.pressure !== Pressure.none && nowMs < this.#changingUntilMs;
@@ -187,16 +209,17 @@ export class ProcessLimit {
   #measure(): Sizes {
     const residentBytes = this.#system.residentBytes();
     const returnsPages = memoryReturn() !== undefined;
-    let [dataBytes, outsideBytes, lostBytes, spareBytes] = [0, residentBytes, 0, 0];
+    let [dataBytes, arenaBytes, lostBytes, spareBytes] = [0, 0, 0, 0];
     for (const { arena } of this.#host.pool.keyspaces) {
       const gapBytes = compactableBytes(arena);
       dataBytes += countedBytes(arena);
-      outsideBytes -= arena.residentBytes;
+      arenaBytes += arena.residentBytes;
       lostBytes += arena.reservedBytes - countedBytes(arena) - gapBytes;
       spareBytes += Math.max(0, gapBytes - (arena.usedBytes * tightPercent) / 100);
       if (returnsPages) spareBytes += arena.residentBytes - arena.reservedBytes;
     }
-    return { residentBytes, dataBytes, outsideBytes, lostBytes, spareBytes };
+    const outsideBytes = residentBytes - arenaBytes + Math.max(0, usualFileBytes - this.#system.fileBytes());
+    return { residentBytes, dataBytes, arenaBytes, outsideBytes, lostBytes, spareBytes };
   }
 
   /** Returns the goal. Other processes can keep this one from growing, but never make it shrink. */
@@ -247,20 +270,22 @@ export class ProcessLimit {
       Math.ceil(sizes.dataBytes * heldFactor),
       dataBudgetBytes(ownBytes, values),
     );
-    // The data grows only up to the goal, but what is there may use the reserve until writes would have to wait.
+    // The data grows only while a snapshot fits below the goal. What is there may use the reserve until writes wait.
     const waitingBytes = ownBytes - reserveOf(ownBytes) * (1 - waitingShare);
+    const loadedBytes = Math.max(this.#loadedBytes, Math.min(budgetBytes, this.#loadedBytes * copyFactor));
+    const setAsideBytes = Math.max(0, this.#snapshotlessBytes + snapshotBytes - this.#lastingBytes());
     return Math.max(
-      Math.min(budgetBytes, this.#roomBelow(this.#limitBytes - this.#reserveBytes(), sizes)),
-      Math.min(Math.max(heldBytes, this.#loadedBytes), this.#roomBelow(waitingBytes, sizes)),
+      Math.min(budgetBytes, this.#roomBelow(this.#limitBytes - this.#reserveBytes() - setAsideBytes)),
+      Math.min(Math.max(heldBytes, Math.floor(loadedBytes)), this.#roomBelow(waitingBytes)),
     );
   }
 
-  #setMarks({ residentBytes, dataBytes, outsideBytes, lostBytes }: Sizes, goalBytes: number, roomBytes: number): void {
+  #setMarks({ dataBytes, arenaBytes, outsideBytes, lostBytes }: Sizes, goalBytes: number, roomBytes: number): void {
     const reserveBytes = this.#reserveBytes();
     const clientBytesMin = reserveBytes * clientsShareMin;
     // A process that is too large for its data alone still serves reads.
     this.#settledBytes = Math.min(this.#settledBytes, outsideBytes);
-    const ownBytes = residentBytes - outsideBytes + this.#settledBytes - this.#settledClientBytes;
+    const ownBytes = arenaBytes + this.#settledBytes - this.#settledClientBytes;
     const criticalBytes = goalBytes + reserveBytes * closingShare;
     const spareThreadsBeside = (bytes: number): number =>
       Math.max(
@@ -293,7 +318,6 @@ export class ProcessLimit {
     const shared = this.#shared;
     shared.roomBytes[0] = shared.commandBytes = 0;
     shared.pressure = Pressure.none;
-    this.#lack = undefined;
     this.#check(0);
   }
 
@@ -326,49 +350,52 @@ export class ProcessLimit {
     if (shared.roomBytes[0]! <= Math.ceil(dataBytes * heldFactor)) this.#warn(sizes);
   }
 
-  #pressureOf({ residentBytes, spareBytes }: Sizes, goalBytes: number): Pressure {
+  #pressureOf({ residentBytes, outsideBytes, lostBytes, spareBytes }: Sizes, goalBytes: number): Pressure {
     const usedShare = (residentBytes - goalBytes) / this.#reserveBytes();
     // Keys are evicted for clients' writes, or those are refused. A primary's writes can only wait.
     if (this.#host.pool.control.settings[Setting.followsPrimary] === 1) {
       if (usedShare - spareBytes / this.#reserveBytes() > exhaustedShare) return Pressure.exhausted;
       if (usedShare > closingShare) return Pressure.waiting;
     }
-    const mayGain = this.#lack !== undefined || spareBytes > tightIgnoredBytes;
+    const passingShare = (outsideBytes + lostBytes - this.#lastingBytes()) / this.#reserveBytes();
+    const mayGain = usedShare - passingShare <= waitingShare || spareBytes > tightIgnoredBytes;
     if (usedShare > waitingShare && mayGain) return Pressure.waiting;
     if (usedShare > 0) return Pressure.short;
     return usedShare > -2 ? Pressure.near : Pressure.none;
   }
 
-  /**
-   * Returns what the process as it is now leaves for the data below a resident size. Clients above their share do not
-   * count while they can still be closed in time.
-   */
-  #roomBelow(markBytes: number, { residentBytes, outsideBytes, lostBytes }: Sizes): number {
+  /** Clients above their share do not count while they can still be closed in time. */
+  #followOverhead({ residentBytes, outsideBytes, lostBytes }: Sizes, goalBytes: number): void {
+    const nowMs = this.#host.clock.uptimeMs();
+    if (nowMs >= this.#periodEndMs) {
+      this.#periodEndMs = nowMs + lastingMs;
+      this.#formerOverheadBytes = this.#overheadBytes;
+      this.#overheadBytes = Infinity;
+    }
     const beyondShareBytes = this.#clientBytes() - this.#limitBytes * buffersShare;
-    const ignoredBytes = residentBytes > markBytes ? 0 : Math.max(0, Math.min(beyondShareBytes, outsideBytes));
-    return Math.max(1, Math.floor((markBytes - outsideBytes + ignoredBytes - lostBytes) / dataFactor));
+    const ignoredBytes = residentBytes > goalBytes ? 0 : Math.max(0, Math.min(beyondShareBytes, outsideBytes));
+    this.#overheadBytes = Math.min(this.#overheadBytes, outsideBytes - ignoredBytes + lostBytes);
+    if (!this.#system.hasSnapshotThread()) this.#snapshotlessBytes = this.#lastingBytes();
   }
 
-  /** A room below the data first only keeps that from growing. */
+  #lastingBytes(): number {
+    return Math.min(this.#overheadBytes, this.#formerOverheadBytes);
+  }
+
+  /** Returns what the rest of the process leaves for the data below a resident size. */
+  #roomBelow(markBytes: number): number {
+    return Math.max(1, Math.floor((markBytes - this.#lastingBytes()) / dataFactor));
+  }
+
   #setRoom(roomBytes: number, dataBytes: number): void {
-    const { clock, pool } = this.#host;
     const room = this.#shared.roomBytes;
     const keptBytes = Math.min(room[0]! || Infinity, dataBytes);
-    if (roomBytes >= keptBytes) {
-      this.#lack = undefined;
-      room[0] = roomBytes;
-    } else if (this.#lack === undefined) {
-      this.#lack = { untilMs: clock.uptimeMs() + patienceMs, roomBytes };
-      room[0] = keptBytes;
-    } else if (clock.uptimeMs() < this.#lack.untilMs) {
-      this.#lack.roomBytes = Math.max(this.#lack.roomBytes, roomBytes);
-    } else {
+    if (roomBytes < keptBytes) {
       // As under a lowered maxmemory, writes go on while the excess is freed.
-      const { inheritedBytes } = pool.control.memory.stateOf(allDatabases);
+      const { inheritedBytes } = this.#host.pool.control.memory.stateOf(allDatabases);
       inheritedBytes[0] = Math.max(inheritedBytes[0]!, keptBytes);
-      room[0] = Math.max(this.#lack.roomBytes, roomBytes);
-      this.#lack = undefined;
     }
+    room[0] = roomBytes;
   }
 
   #closeClients({ residentBytes, outsideBytes, spareBytes }: Sizes, goalBytes: number): void {
@@ -394,13 +421,20 @@ export class ProcessLimit {
   #giveBack({ outsideBytes }: Sizes, isAcute: boolean): void {
     const { clock, threads } = this.#host;
     const closedBytes = this.#closedBytes;
+    const nowMs = clock.uptimeMs();
+    if (isAcute && nowMs >= this.#trimmedMs + trimmingMs) {
+      this.#trimmedMs = nowMs;
+      trimAllocator();
+    }
     const hasGrown = outsideBytes > this.#settledBytes + this.#reserveBytes() / 4;
-    const isDue = hasGrown && (isAcute || clock.uptimeMs() > this.#givenBackMs + givingBackMs);
+    const pauseMs = isAcute ? Math.min(givingBackMs, givingBackPauseFactor * this.#givingTookMs) : givingBackMs;
+    const isDue = hasGrown && nowMs >= this.#givenBackMs + pauseMs;
     if (this.#isGivingBack || !(isDue || closedBytes > 0)) return;
     this.#isGivingBack = true;
     void threads.giveBack().finally(() => {
       this.#isGivingBack = false;
       this.#givenBackMs = clock.uptimeMs();
+      this.#givingTookMs = this.#givenBackMs - nowMs;
       this.#closedBytes -= closedBytes;
       this.#settledBytes = this.#measure().outsideBytes;
       this.#settledClientBytes = this.#clientBytes();

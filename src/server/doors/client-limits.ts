@@ -53,7 +53,9 @@ export class ClientLimits {
     if (pendingBytes < closedBytesMin || !countsForLimit(session) || session.modes.noEvict) return false;
     const { figures, memory: { process } } = this.#host.pool.control;
     const holdLittle = Math.max(pendingBytes, figures.sum(Figure.clientBytes)) < process.clientBytesMin;
-    return process.exceeds('closingBytes') && (!holdLittle || process.exceeds('ceilingBytes'));
+    // Once the data alone has used up the reserve, as a script may have it do, closing such clients saves nothing.
+    if (holdLittle && process.closingBytes > process.ceilingBytes) return false;
+    return process.exceeds(holdLittle ? 'ceilingBytes' : 'closingBytes');
   }
 
   /** Closes the clients whose time is over. */

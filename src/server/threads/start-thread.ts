@@ -5,6 +5,14 @@ import { threadEntry } from '../../base/thread-entry.ts';
 import { threadLimits } from '../../base/thread-limits.ts';
 import { ensureDirectory } from './working-directory.ts';
 
+const snapshotThreads = new Set<Piscina>();
+
+/** Whether a thread for snapshots, rewrites or loads has been started and not ended. */
+export function hasSnapshotThread(): boolean {
+  for (const pool of snapshotThreads) if (pool.threads.length === 0) snapshotThreads.delete(pool);
+  return snapshotThreads.size > 0;
+}
+
 /** If the system refuses the thread, either this throws or the first task is rejected (start-failures.ts). */
 export function startThread(kind: 'shard' | 'door' | 'search' | 'snapshot' | 'log'): Piscina {
   ensureDirectory();
@@ -17,6 +25,7 @@ export function startThread(kind: 'shard' | 'door' | 'search' | 'snapshot' | 'lo
     recordTiming: false,
   });
   if (kind !== 'shard' && kind !== 'door') countHeapsOf(thread);
+  if (kind === 'snapshot') snapshotThreads.add(thread);
   // A pool replaces a thread that has failed, and the next one may fail without a task.
   return thread.on('error', () => undefined);
 }

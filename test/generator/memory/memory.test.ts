@@ -39,7 +39,7 @@ test.runIf(isLong)(`so does a cache with several clients (TEST_SEED=${seed})`, a
 });
 
 test.runIf(isLong && memoryReturn() !== undefined)(`and a process at its limit (TEST_SEED=${seed})`, async () => {
-  const plan: Partial<Plan> = { ...small, limit: 'maxmemory-process', limitBytes: 224 * mib, valueBytes: 200_000 };
+  const plan: Partial<Plan> = { ...small, limit: 'maxmemory-process', limitBytes: 256 * mib, valueBytes: 200_000 };
   const { findings, counts } = await new Story(model, { seed, plan }).play();
   expect(findings).toEqual([]);
   expect(counts.refused).toBeGreaterThan(0);

@@ -104,12 +104,13 @@ export class Referee {
   /** A primary that has loaded data has all of it, has stayed within the limit, and has the room of the original. */
   async checkCopy(copy: Node, wanted: ReadonlyMap<string, Reply>): Promise<void> {
     const takesWrites = await copy.takesWrites();
-    const { peakBytes, evictedCount, roomBytes } = await copy.usage();
+    const { peakBytes, evictedCount, roomBytes, fullness } = await copy.usage();
     if (evictedCount > 0) this.#diverge('fit', `${evictedCount} keys were evicted`);
     if (!takesWrites && this.#usage.fullness < slackShare) {
       this.report('fit', `writes are refused, although the original had a fullness of ${this.#usage.fullness}`);
     }
-    if (roomBytes < 0.99 * this.#roomBytesMax) {
+    // A process that has outgrown its part of the limit has less room, which must not make it fuller than the original.
+    if (roomBytes < 0.99 * this.#roomBytesMax && fullness > Math.max(slackShare, this.#usage.fullness + 0.01)) {
       this.report('fit', `the data has ${inMb(roomBytes)} of room, and the original had ${inMb(this.#roomBytesMax)}`);
     }
     const allowedBytes = this.#allowedBytesMax + expandedBytes;

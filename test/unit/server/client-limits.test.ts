@@ -18,14 +18,20 @@ test('a client at its output limit is counted and logged once', () => {
 });
 
 test.each([
-  [1, 1, 'closingBytes', false],
-  [1, 20, 'closingBytes', true],
-  [20, 0, 'closingBytes', true],
-  [1, 1, 'ceilingBytes', true],
-])('a client that holds %i MB, while all hold %i, above %s is closed: %s', (ownMb, allMb, mark, isClosed) => {
+  [1, 1, 'closingBytes', false, 280],
+  [1, 20, 'closingBytes', true, 280],
+  [20, 0, 'closingBytes', true, 280],
+  [1, 1, 'ceilingBytes', true, 280],
+  // The data alone has used up the reserve.
+  [1, 1, 'ceilingBytes', false, 320],
+  [1, 20, 'ceilingBytes', true, 320],
+])('a client with %i MB, while all hold %i, above %s is closed: %s', (ownMb, allMb, mark, isClosed, closingMb) => {
   const connection = { isClosed: true, output: { pendingBytes: ownMb * 2 ** 20 } };
   const session = { connection, who: {}, modes: {}, isListed: true } as unknown as Session;
-  const process = { clientBytesMin: 10 * 2 ** 20, exceeds: (asked: string) => [mark, 'closingBytes'].includes(asked) };
+  const process = {
+    clientBytesMin: 10 * 2 ** 20, closingBytes: closingMb * 2 ** 20, ceilingBytes: 300 * 2 ** 20,
+    exceeds: (asked: string) => [mark, 'closingBytes'].includes(asked),
+  };
   const limits = new ClientLimits({
     config: { values: { 'client-output-buffer-limit': { normal: { hardBytes: 0, softBytes: 0 } } } },
     pool: { control: { figures: { sum: () => allMb * 2 ** 20 }, memory: { process } } },

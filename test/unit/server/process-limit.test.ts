@@ -19,6 +19,7 @@ function open(policy: string, limitMb: number) {
     hostBytes: Infinity,
     clients: [] as number[],
     sockets: [] as number[],
+    isSaving: false,
     givings: 0,
     nowMs: 0,
   };
@@ -44,6 +45,8 @@ function open(policy: string, limitMb: number) {
   } as unknown as ProcessLimitParts['host'];
   const system = {
     residentBytes,
+    fileBytes: () => 30 * mib,
+    hasSnapshotThread: () => world.isSaving,
     availableBytes: () => world.hostBytes - residentBytes() - world.sockets.length * mib,
   };
   const limit = new ProcessLimit({ host, clients: { closeLargest }, system });
@@ -99,13 +102,35 @@ describe('the limit of the process', () => {
   });
 
   it('leaves the data the same room, whatever the heaps and buffers take within their part', () => {
-    const rooms = [80, 100, 145].map((outsideMb) => {
+    const rooms = [80, 100, 113].map((outsideMb) => {
       const { control, world, look } = open('noeviction', 256);
       world.outsideBytes = outsideMb * mib;
       for (const afterMs of [10, 1000]) look(afterMs);
       return Math.round(control.memory.process.roomBytes[0]! / mib);
     });
     expect(rooms).toEqual([61, 61, 61]);
+  });
+
+  it("keeps a snapshot's memory free beside heaps that outgrow their part, and gives it to that snapshot", () => {
+    const { control, world, look } = open('noeviction', 256);
+    const roomMbWith = (outsideMb: number, isSaving: boolean): number => {
+      Object.assign(world, { outsideBytes: outsideMb * mib, isSaving });
+      for (const afterMs of [10, 1000, 1000]) look(afterMs);
+      return Math.round(control.memory.process.roomBytes[0]! / mib);
+    };
+    expect([roomMbWith(142, false), roomMbWith(142, true), roomMbWith(174, true)]).toEqual([40, 40, 40]);
+  });
+
+  it('has writes wait for memory that passes, and keeps the room', () => {
+    const { control, world, look, write } = open('noeviction', 256);
+    write(50);
+    const [roomBytes] = control.memory.process.roomBytes;
+    world.outsideBytes = 185 * mib;
+    look();
+    expect([control.memory.process.pressure, ...control.memory.process.roomBytes]).toEqual([
+      Pressure.waiting,
+      roomBytes,
+    ]);
   });
 
   it('keeps loaded data above that room as long as it fits, and lets it grow no further', () => {
@@ -144,7 +169,7 @@ describe('the limit of the process', () => {
     };
     expect(usedAfter([150, 10], [150, 300], [100, 10], [100, 1000])).toBeGreaterThan(fullBytes * 0.98);
     expect(world.givings).toBe(1);
-    expect(usedAfter([155, 10], [155, 1000])).toBeLessThan(fullBytes / 2);
+    expect(usedAfter([158, 10], [158, 1000], [158, 1000])).toBeLessThan(fullBytes / 2);
   });
 
   it('has writes wait for compaction, and evicts nothing for the gaps', () => {
