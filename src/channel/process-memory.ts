@@ -118,7 +118,12 @@ export class ProcessMemory implements Marks {
 
   /** Whether the process can take so many more bytes now. For megabytes it asks the system. */
   fits(bytes: number): boolean {
-    return bytes <= commandBytesMin || this.ceilingBytes === 0 || processResidentBytes() + bytes <= this.ceilingBytes;
+    return bytes <= commandBytesMin || bytes <= this.leftBytes();
+  }
+
+  /** Asks the system how much more the process can take now. */
+  leftBytes(): number {
+    return this.ceilingBytes === 0 ? Infinity : this.ceilingBytes - processResidentBytes();
   }
 
   /** Whether the resident size is above a mark now. Near the limit it asks the system. */

@@ -3,7 +3,7 @@
  * behind the value, since Redis and Valkey do not read each other's payloads that have them.
  *
  * A payload (emit-payload.ts) is the fastest to write and to replay, but it is in memory as a whole, and without
- * compression. So a large list, set, hash, sorted set or stream may be made by the commands that add elements instead.
+ * compression. So a large list, set, hash, sorted set or stream is made by the commands that add elements instead.
  */
 import type { Effects } from '../effects/effects.ts';
 import {
@@ -22,22 +22,21 @@ const longestInteger = 20;
 const digits = new Uint8Array(longestInteger);
 const pxat = Buffer.from('PXAT');
 
-/** A payload may always take so much memory. */
-const spareBytesMax = 8 * 2 ** 20;
+/** A larger collection is made in parts. */
+const payloadBytesMax = 8 * 2 ** 20;
 
 /** Whether `emitValue` may leave several effects, which then need a transaction. */
 export function hasSeveralEffects(keyspace: Keyspace, entry: number): boolean {
   const type = typeOf(keyspace.arena, entry);
   if (type === ValueType.string) return false;
-  const mayShrink = type === ValueType.list || type === ValueType.stream;
   // A copy or a payload may be larger than the value is here.
-  const bytesMax = Math.min(mayShrink ? spareBytesMax : Infinity, effectBytesMax(keyspace)) / 4;
+  const bytesMax = Math.min(payloadBytesMax, effectBytesMax(keyspace)) / 4;
   return hasExpiringElements(keyspace, entry) || expandedBytes(keyspace, entry) > bytesMax;
 }
 
-/** Leaves all that makes a key, for a base or a migration. These have no memory for a copy of a large value. */
+/** Leaves all that makes a key, for a base or a migration. */
 export function emitEntry(effects: Effects, db: number, keyspace: Keyspace, entry: number): void {
-  emitValue(effects, db, keyspace, entry, false);
+  emitValue(effects, db, keyspace, entry);
   if (isBlessed(keyspace.arena, entry)) emitBlessing(effects, db, keyspace, entry);
 }
 
@@ -50,10 +49,10 @@ export function emitValueAtomically(effects: Effects, db: number, keyspace: Keys
 }
 
 /** Leaves the effects that give a key its value and expiry. It stays blessed if it was. */
-export function emitValue(effects: Effects, db: number, keyspace: Keyspace, entry: number, mayCopy = true): void {
+export function emitValue(effects: Effects, db: number, keyspace: Keyspace, entry: number): void {
   const type = isCompressed(keyspace.arena, entry) ? typeOfKey(keyspace.arena, entry) : typeOf(keyspace.arena, entry);
   if (type === ValueType.string) return emitString(effects, db, keyspace, entry);
-  if (needsParts(keyspace, entry, mayCopy)) {
+  if (needsParts(keyspace, entry)) {
     new PartEmitter(keyspace, effects).emitAll(db, entry);
   } else {
     const payload = dumpValue(keyspace, entry, 'plain');
@@ -83,12 +82,10 @@ function emitString(effects: Effects, db: number, { arena, compressed }: Keyspac
   emitTime(effects, expiry);
 }
 
-/** With `mayCopy`, a payload may take as much memory as the value does. */
-function needsParts(keyspace: Keyspace, entry: number, mayCopy: boolean): boolean {
+function needsParts(keyspace: Keyspace, entry: number): boolean {
   // The compact forms are one block.
   if (!isMadeOfElements(keyspace, entry) || keyspace.kindOf(entry).blockCount(entry) <= 1) return false;
-  const bytesMax = spareBytesMax + (mayCopy ? keyspace.entryBytes(entry) : 0);
-  return expandedBytes(keyspace, entry) > Math.min(bytesMax, effectBytesMax(keyspace));
+  return expandedBytes(keyspace, entry) > Math.min(payloadBytesMax, effectBytesMax(keyspace));
 }
 
 function emitFieldExpiries(effects: Effects, db: number, { arena, hashes }: Keyspace, entry: number): void {

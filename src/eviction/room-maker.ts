@@ -2,10 +2,13 @@
  * Makes room at once, for a load or for one large write, which cannot wait for the workers. It frees memory without
  * evicting, in the shards that the call holds and those that it can lock. Entries may move.
  */
+import { commandBytesMin } from '../channel/process-memory.ts';
 import type { Call } from '../commands/call/call.ts';
 import type { ShardCommand } from '../commands/table/command.ts';
 import { rows } from '../commands/table/table.ts';
 import { allDatabases } from '../keyspace/candidates.ts';
+import { changeMark } from '../keyspace/change-mark.ts';
+import { ArenaFullError } from '../memory/arena.ts';
 import { PAGE_BYTES } from '../memory/layout.ts';
 import { allowance, endAllowance } from '../memory/growth.ts';
 import { End, type Freeing } from './freeing.ts';
@@ -57,6 +60,22 @@ export class RoomMaker {
     allowance.mayRefuse = true;
     allowance.pages = pages + savedPages;
     return savedPages > 0;
+  }
+
+  /** Does the work of `assureProcessRoom`. The command's allowance keeps only what the process has left then. */
+  readonly assure = (bytes: number): void => {
+    if (bytes <= commandBytesMin || !allowance.mayRefuse || allowance.isReserved || changeMark.isSet) return;
+    const leftBytes = this.#parts.control.memory.process.leftBytes() - bytes;
+    if (leftBytes < 0) throw new ArenaFullError(bytes);
+    allowance.pages = Math.min(allowance.pages, Math.floor(leftBytes / PAGE_BYTES));
+  };
+
+  /** Allows a write all that the process leaves for the data, since the write gives up its request meanwhile. */
+  allowAllRoom(): void {
+    const { roomBytes, goalBytes, criticalBytes } = this.#parts.control.memory.process;
+    const usedBytes = this.#freeing.limits.maxmemory?.liveBytes() ?? Infinity;
+    const leftBytes = roomBytes[0]! + criticalBytes - goalBytes - usedBytes;
+    allowance.pages = Math.max(allowance.pages, Math.floor(leftBytes / PAGE_BYTES));
   }
 
   /** Whether the process has the memory that a client's transaction is known to need, or compression can gain it. */

@@ -9,6 +9,7 @@
 import { assert } from '../base/assert.ts';
 import { viewOf } from '../base/byte-views.ts';
 import { copyBytes, copyUnshared } from '../base/copy-bytes.ts';
+import { assureProcessRoom } from '../base/process-room.ts';
 import { shrinkRing } from '../base/system-memory.ts';
 import { DOUBLE_TEXT_BYTES_MAX, writeDouble } from '../base/format-double.ts';
 import { copyFew, copyWords, WordCopier, WORDS_MOST_BYTES } from '../base/word-copier.ts';
@@ -60,7 +61,19 @@ const queuedWords = Int32Array.from(['+QUE', 'EUED'], (text) => Buffer.from(text
 const doubleText = new Uint8Array(DOUBLE_TEXT_BYTES_MAX);
 
 /** Gives room for the elements of deferred arrays. */
-const scratchSink: ReplySink = { makeRoom: growBuffer };
+const scratchSink: ReplySink = {
+  makeRoom(writer, neededBytes) {
+    const { bytes } = writer;
+    assureProcessRoom(Math.max(2 * bytes.length, neededBytes));
+    growBuffer(writer, neededBytes);
+    freeCollected(bytes);
+  },
+};
+
+/** The pages of a large array go back at once: a copier may keep it from being collected. */
+function freeCollected(bytes: Uint8Array): void {
+  if (bytes.length >= FREED_BYTES) shrinkRing(bytes, 0);
+}
 
 const type = (character: string): number => character.charCodeAt(0);
 const ARRAY = type('*');
@@ -371,18 +384,21 @@ export class ReplyWriter {
 
   /** Drops the elements, for example to answer with an error instead. */
   dropDeferred(handle: DeferredReply): void {
+    freeCollected(this.bytes);
     this.#resume(handle);
   }
 
   /** Drops deferred arrays that a command has left open because it was interrupted. */
   endAllDeferred(): void {
-    while (this.#deferredCount > 0) this.#resume(this.#deferredCount as DeferredReply);
+    while (this.#deferredCount > 0) this.dropDeferred(this.#deferredCount as DeferredReply);
   }
 
-  /** The pages of a large array go back at once: a copier may keep it from being collected. */
   #addCollected(bytes: Uint8Array, length: number): void {
-    this.raw(bytes, 0, length);
-    if (bytes.length >= FREED_BYTES) shrinkRing(bytes, 0);
+    try {
+      this.raw(bytes, 0, length);
+    } finally {
+      freeCollected(bytes);
+    }
   }
 
   #resume(handle: DeferredReply): void {

@@ -6,6 +6,7 @@ import { assert, assertsAll } from '../base/assert.ts';
 import { maxRingCommandBytes } from '../base/capacities.ts';
 import { keySlot } from '../base/crc16.ts';
 import type { Float } from '../base/float.ts';
+import { processRoom } from '../base/process-room.ts';
 import { Setting } from '../channel/control.ts';
 import { Counter } from '../channel/shard-stats.ts';
 import { ColdReadError } from '../cold/cold-files.ts';
@@ -153,7 +154,10 @@ export class Executor {
   /** Executes a client's command, which until its first write gets the OOM error for memory that the process lacks. */
   #executeWithinProcess(grows: boolean): void {
     allowance.mayRefuse = true;
-    if (grows) allowance.pages = this.#shard.control.memory.process.commandPages || -1;
+    processRoom.check = this.#parts.memory.room.assure;
+    // A read may build its result in the arena, as SUNION does.
+    const isRead = (flagsOf[this.#call.id]! & CommandFlag.readonly) !== 0;
+    if (grows || isRead) allowance.pages = this.#shard.control.memory.process.commandPages || -1;
     try {
       this.executeAllowed();
     } finally {
@@ -228,8 +232,8 @@ export class Executor {
     const written = this.#stream.written(this.#reply);
     changeMark.isSet = this.#hasParts = allowance.isReserved = false;
     const removals = assertsAll ? forbiddenRemovals(call) : 0;
-    while (!this.#callHandler(opened, position)) {
-      if (this.#stream.opened === opened && this.#makeRoom()) continue;
+    for (let isFirst = true; !this.#callHandler(opened, position); isFirst = false) {
+      if (this.#stream.opened === opened && this.#makeRoom(isFirst)) continue;
       this.#answerInstead(errors.oom, opened, position);
       break;
     }
@@ -324,9 +328,11 @@ export class Executor {
     }
   }
 
-  #makeRoom(): boolean {
+  /** After the first try, the only unlinked value is the part that the failed command has built. */
+  #makeRoom(isFirst: boolean): boolean {
     const call = this.#call;
-    return freeAllUnlinked(call.heldKeyspaces()) || this.#parts.memory.room.widenAllowance(call, this.#lackedBytes);
+    const hasFreed = freeAllUnlinked(call.heldKeyspaces());
+    return (hasFreed && isFirst) || this.#parts.memory.room.widenAllowance(call, this.#lackedBytes);
   }
 
   /** Answers for a handler that has thrown, unless memory has run out. */

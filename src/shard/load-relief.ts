@@ -6,7 +6,10 @@ import { scavenge } from '../base/young-garbage.ts';
 import { Pressure } from '../channel/process-memory.ts';
 import type { Call } from '../commands/call/call.ts';
 import type { RoomMaker } from '../eviction/room-maker.ts';
+import type { Relief } from '../keyspace/disposable-request.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
+import { ArenaFullError } from '../memory/arena.ts';
+import { allowance } from '../memory/growth.ts';
 
 /** A load that waits for other shards to compress tries again after this time, once for each megabyte it needs. */
 const [pauseMs, bytesPerPause] = [1, 2 ** 20];
@@ -14,7 +17,7 @@ const [pauseMs, bytesPerPause] = [1, 2 ** 20];
 const bytesPerReturn = 2 ** 20;
 const neverWoken = new Int32Array(new SharedArrayBuffer(4));
 
-export class LoadRelief {
+export class LoadRelief implements Relief {
   readonly #keyspace: Keyspace;
   readonly #call: Call;
   readonly #room: RoomMaker;
@@ -34,6 +37,20 @@ export class LoadRelief {
     this.#addedBytes += arena.grownBytes;
     this.makeRoom(0);
     arena.forgetGrowth();
+  }
+
+  mayRefuse(bytes: number): boolean {
+    return allowance.pages >= 0 && !this.#call.control.memory.process.fits(bytes);
+  }
+
+  withAllRoom(store: () => number): number | undefined {
+    this.#room.allowAllRoom();
+    try {
+      return store();
+    } catch (error) {
+      if (error instanceof ArenaFullError) return undefined;
+      throw error;
+    }
   }
 
   /** Has to be called while a large value is stored, which is in no table yet. Other entries may move. */

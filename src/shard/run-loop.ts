@@ -10,7 +10,7 @@ import type { NewsWriter } from '../channel/news.ts';
 import { contextFlags, RequestFlag, runWord, Trait } from '../channel/records.ts';
 import type { Call } from '../commands/call/call.ts';
 import { moveEagerly, movesAllTheTime } from '../keyspace/key-mover.ts';
-import { disposableRequest } from '../keyspace/disposable-request.ts';
+import { disposableRequest, type Relief } from '../keyspace/disposable-request.ts';
 import type { Accounting } from './accounting.ts';
 import type { Executor } from './executor.ts';
 import { PartCommands } from './part-commands.ts';
@@ -29,6 +29,7 @@ export interface RunLoopParts extends RunContextParts {
   readonly stream: ReplyStream;
   readonly news: NewsWriter;
   readonly handover: ScriptHandover;
+  readonly relief: Relief;
 }
 
 /** Consecutive commands of one client. */
@@ -151,7 +152,7 @@ export class RunLoop {
   #executeBig(): void {
     const { index, bytes, suspended } = this.#shard.worker!.takeBig(this.#commands.part.door);
     this.#call.point(index[0]!, index[2]!, index[1]!, index.subarray(4), bytes);
-    disposableRequest.begin(bytes, index[3]!);
+    disposableRequest.begin(bytes, index[3]!, this.#parts.relief);
     if (suspended === undefined) this.#executor.executeWithExtras();
     else this.#parts.handover.resume(suspended as SuspendedCall, () => this.#executor.executeResumed());
     disposableRequest.end();

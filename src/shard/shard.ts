@@ -28,6 +28,7 @@ import type { DirectCommand } from './direct-command.ts';
 import { EffectReaders } from './effect-readers.ts';
 import type { MemoryGuard } from '../eviction/memory-guard.ts';
 import { Executor } from './executor.ts';
+import { LoadRelief } from './load-relief.ts';
 import { LongRuns } from './long-runs.ts';
 import { ReplyStream } from './reply-stream.ts';
 import { RunContext } from './run-context.ts';
@@ -127,6 +128,7 @@ export class Shard {
     const context = this.#context = new RunContext({ call, accounting, use, executor, readers, waiters, cold });
     this.core = {
       call, stream, news, accounting, use, executor, readers, waiters, cold, handover, context, commit: this.#commit,
+      relief: new LoadRelief(this.#keyspace, call, memory.room),
     };
     this.loop = new RunLoop(parts, this.core);
     call.host = {

@@ -3,11 +3,16 @@
  * there may move. They are numbered in the order in which they were added.
  */
 import { compareBytes } from '../base/compare-bytes.ts';
+import { assureProcessRoom } from '../base/process-room.ts';
+import { freeBuffer } from '../base/spare-memory.ts';
 import { WordCopier } from '../base/word-copier.ts';
+import { noteShortLived } from '../base/young-garbage.ts';
 
 const roomBytes = 4096;
 /** Memory beyond this is given back when the strings are cleared. */
 const keptBytes = 2 ** 20;
+/** About what a command keeps for each string, with its score and its places in an index and a sort. */
+const bytesPerString = 48;
 
 export class ByteStrings {
   bytes: Uint8Array = new Uint8Array(roomBytes);
@@ -52,6 +57,7 @@ export class ByteStrings {
   clear(): void {
     this.length = 0;
     if (this.bytes.length > keptBytes) {
+      freeBuffer(this.bytes);
       this.bytes = new Uint8Array(roomBytes);
       this.#copier = new WordCopier();
     }
@@ -59,12 +65,16 @@ export class ByteStrings {
   }
 
   #growBytes(needed: number): void {
-    const bytes = new Uint8Array(Math.max(needed, this.bytes.length * 2));
+    const length = Math.max(needed, this.bytes.length * 2);
+    assureProcessRoom(length);
+    noteShortLived(length);
+    const bytes = new Uint8Array(length);
     bytes.set(this.bytes);
     this.bytes = bytes;
   }
 
   #growEnds(count: number): void {
+    assureProcessRoom(count * bytesPerString);
     const ends = new Float64Array(count);
     ends.set(this.#ends);
     this.#ends = ends;

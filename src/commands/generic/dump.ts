@@ -24,6 +24,7 @@ import { CommandOptions } from '../call/options.ts';
 import { handledElement } from '../call/weights.ts';
 import { withValue } from '../call/with-value.ts';
 import { shardRow } from './family.ts';
+import { mustMovePayload, restoreMovedPayload } from './moved-payload.ts';
 
 const options = new CommandOptions();
 const replace = options.flag('replace');
@@ -72,9 +73,9 @@ class Target implements RestoreTarget {
     return this;
   }
 
-  onMended(): void {
+  readonly onMended = (): void => {
     this.isMended = true;
-  }
+  };
 }
 
 const target = new Target();
@@ -172,15 +173,18 @@ function store(call: Call, old: number, expiry: NextExpiry, payload: Uint8Array 
   const keyspace = call.keyspaceOf(1);
   const isReplaying = call.nowMs === 0;
   if (!isReplaying) call.stats.add(Counter.checkedPayloads, 1);
+  const isMoved = payload === undefined && mustMovePayload(call);
   try {
-    const entry = restorePayload(bytes, offset, length, target.aim(call, old, expiry));
+    target.aim(call, old, expiry);
+    const entry = isMoved ? restoreMovedPayload(call, target) : restorePayload(bytes, offset, length, target);
+    if (entry === undefined) return call.fail(errors.oom);
     const { isMended } = target;
     // Files of other servers may have values without elements; no key has such a value, and a client may not make one.
     if (entry === 0 && !isReplaying) return call.fail(errors.badDumpFormat);
     if (isMended) call.stats.add(Counter.mendedValues, 1);
     if (entry === 0) call.stats.add(Counter.emptyValues, 1);
     else if (call.isExpired(keyspace, entry)) removeAtOnce(call, old, entry);
-    else keep(call, entry, isMended);
+    else keep(call, entry, isMended || isMoved);
   } catch (error) {
     if (!(error instanceof BadFormatError)) throw error;
     return call.fail(errors.badDumpFormat);
@@ -199,25 +203,25 @@ function removeAtOnce(call: Call, old: number, entry: number): void {
   call.changes++;
 }
 
-function keep(call: Call, entry: number, isMended: boolean): void {
+function keep(call: Call, entry: number, isChanged: boolean): void {
   const keyspace = call.keyspaceOf(1);
   call.touch(keyspace, entry);
   const isLfu = call.control.countsUses(call.db);
   const nowSeconds = Math.floor(call.countedFromMs / 1000);
   if (idleTime.at !== 0 && !isLfu) setAccessClock(keyspace.arena, entry, (nowSeconds - call.int(idleTime.at)) & clockMask);
   if (frequency.at !== 0 && isLfu) setAccessClock(keyspace.arena, entry, ((Math.floor(nowSeconds / 60) & 0xffff) << 8) | call.int(frequency.at));
-  logRestore(call, entry, isMended);
+  logRestore(call, entry, isChanged);
   call.changes++;
 }
 
-/** Logs the payload as it is, unless others may not know its type or version, or would have to repair it again. */
-function logRestore(call: Call, entry: number, isMended: boolean): void {
+/** Logs the payload as it is, unless it was repaired or moved, or others may not know its type or version. */
+function logRestore(call: Call, entry: number, isChanged: boolean): void {
   const { effects } = call;
   if (!effects.enabled) return;
   call.keyspaceOf(1).noteRenewed(call.db, entry);
   const expiry = expiryOf(call.keyspaceOf(1).arena, entry);
   noteChange(call, 1, KeyEvent.restore);
-  if (isMended || join.at !== 0 || !isCommonPayload(call.bytes, call.offset(3), call.length(3))) {
+  if (isChanged || join.at !== 0 || !isCommonPayload(call.bytes, call.offset(3), call.length(3))) {
     return emitValueAtomically(effects, call.db, call.keyspaceOf(1), entry);
   }
   beginEffect(call, 1, 'RESTORE', 5);

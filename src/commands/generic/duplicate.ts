@@ -2,6 +2,7 @@
  * A value with its expiry under another key, as COPY, RENAME and MOVE make it. That one is blessed if the first is. The two keys may live
  * on two shards. If memory runs out nothing has changed.
  */
+import { assureProcessRoom } from '../../base/process-room.ts';
 import { KeyEvent } from '../../effects/key-events.ts';
 import { chargeTo } from '../../keyspace/accounts.ts';
 import {
@@ -63,6 +64,7 @@ function effectsOf(call: Call, source: number, transfer: Transfer): TransferEffe
 
 /** Makes the new entry in one of the ways below, at the expense of its database. */
 function place(call: Call, source: number, target: number, db: number, way: typeof placeString): number {
+  if (way !== placeHusk) assureProcessRoom(call.keyspaceOf(1).entryBytes(source));
   const former = chargeTo(db);
   try {
     return way(call, source, target, db);

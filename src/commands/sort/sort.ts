@@ -4,11 +4,11 @@
  * may remove expired ones.
  */
 import { parseDouble } from '../../base/parse-double.ts';
+import { assureProcessRoom } from '../../base/process-room.ts';
 import { ByteStrings } from '../../structures/byte-strings.ts';
 import { type Compare, DistributionSort } from '../../structures/distribution-sort.ts';
 import { typeOf, ValueType } from '../../keyspace/entry.ts';
 import { expandedBytes } from '../../keyspace/expanded-bytes.ts';
-import { assureProcessRoom } from '../../keyspace/process-room.ts';
 import * as errors from '../../protocol/errors.ts';
 import type { Call } from '../call/call.ts';
 import { Extent } from '../call/extent-kinds.ts';
@@ -116,7 +116,7 @@ function sortEntry(call: Call, entry: number, request: SortRequest): Sorted | un
     const copiedCount = request.isUnsorted && !isSet ? count : length;
     // The wanted elements are copied once more into a reply, and twice into a destination.
     const copyCount = copiedCount + count * (request.destination === 0 ? 1 : 2);
-    assureProcessRoom(call.control.memory.process, (expandedBytes(keyspace, entry) / length) * copyCount);
+    assureProcessRoom((expandedBytes(keyspace, entry) / length) * copyCount);
   }
   if (request.isUnsorted && !isSet) {
     const { isDescending: isBackwards } = request;

@@ -28,7 +28,7 @@ export function restoreFromFile(files: Files, value: ValueInFile, rdbType: numbe
     if (value.form === 'payload') return restorePayloadIn(source, value, target);
     const reader = RdbReader.from(source);
     if (value.form === 'string') return restoreString(target, (roomFor) => reader.copyInto(roomFor(value.length)));
-    const entry = restore(reader, rdbType, target);
+    const entry = restoreInWindows(reader, rdbType, target);
     const times = value.activeTimes;
     if (times !== undefined) readActiveTimes(new RdbReader(times, 0, times.length), target.keyspace, entry);
     return entry;
@@ -41,10 +41,11 @@ function restorePayloadIn(source: FileSource, { path, offset, length }: ValueInF
   expectFormat(isSound, 'a payload has a version that is known, and the right checksum');
   source.length -= FOOTER_BYTES;
   const reader = RdbReader.from(source);
-  return restore(reader, rdbTypeOf(reader.byte(), version >= valkeyVersionMin), target);
+  return restoreInWindows(reader, rdbTypeOf(reader.byte(), version >= valkeyVersionMin), target);
 }
 
-function restore(reader: RdbReader, rdbType: number, target: RestoreTarget): number {
+/** Does what `readValue` does, for a reader that has a source. */
+export function restoreInWindows(reader: RdbReader, rdbType: number, target: RestoreTarget): number {
   if (rdbType === RdbType.string) return restoreString(target, (roomFor) => reader.readTextInto(roomFor));
   if (isCoreType(rdbType)) return readValue(reader, rdbType, target);
   const bytes = reader.raw(reader.leftBytes);
@@ -73,6 +74,14 @@ function restoreString(target: RestoreTarget, fill: (roomFor: RoomFor) => void):
   return entry;
 }
 
+/** Returns the memory in which a source gives at least `count` of the bytes that it has left. */
+export function newWindow(count: number, leftBytes: number, makeRoom: RestoreTarget['makeRoom']): Uint8Array {
+  const length = Math.min(Math.max(count, windowBytes), leftBytes);
+  noteShortLived(length);
+  makeRoom?.(length);
+  return new Uint8Array(length);
+}
+
 class FileSource implements RdbSource {
   readonly files: Files;
   length: number;
@@ -89,11 +98,8 @@ class FileSource implements RdbSource {
   }
 
   read(offset: number, count: number): Uint8Array {
-    const length = Math.min(Math.max(count, windowBytes), this.length - offset);
-    noteShortLived(length);
-    this.#makeRoom?.(length);
-    const bytes = new Uint8Array(length);
-    for (let done = 0; done < length;) {
+    const bytes = newWindow(count, this.length - offset, this.#makeRoom);
+    for (let done = 0; done < bytes.length;) {
       // One call reads less than 2 GiB.
       const piece = bytes.subarray(done, done + 2 ** 30);
       const readBytes = this.files.read(this.#file, piece, 0, piece.length, this.#start + offset + done);

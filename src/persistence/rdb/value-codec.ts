@@ -227,8 +227,13 @@ export function measurePayload(bytes: Uint8Array, offset: number, length: number
 
 /** Points `payloadReader` at the value of a payload, and returns its type. */
 function beginPayload(bytes: Uint8Array, offset: number, length: number): number {
-  const end = offset + length - FOOTER_BYTES;
-  return rdbTypeOf(payloadReader.pointAt(bytes, offset, end).byte(), versionAt(bytes, end) >= valkeyVersionMin);
+  payloadReader.pointAt(bytes, offset, offset + length - FOOTER_BYTES).byte();
+  return payloadTypeOf(bytes, offset, length);
+}
+
+/** Returns the type of a payload with a valid footer. */
+export function payloadTypeOf(bytes: Uint8Array, offset: number, length: number): number {
+  return rdbTypeOf(bytes[offset]!, versionAt(bytes, offset + length - FOOTER_BYTES) >= valkeyVersionMin);
 }
 
 /** Lets the payload be collected, which may be large. */
@@ -251,7 +256,7 @@ export interface RestoreTarget {
   readonly isStored?: boolean;
   /** Called if the value contradicted itself and was put right, so that it is no longer what the payload says. */
   readonly onMended?: () => void;
-  /** Called while a value is read from a file, with the bytes that it is about to take. It may move other keys. */
+  /** Called while a value is read in windows, with the bytes that it is about to take. It may move other keys. */
   readonly makeRoom?: ((bytes: number) => void) | undefined;
 }
 

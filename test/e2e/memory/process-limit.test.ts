@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { afterEach, describe, expect, test } from 'vitest';
 import { memoryReturn } from '../../../src/base/system-memory.ts';
-import { encodeCommand, type RespClient } from '../../support/resp-client.ts';
+import { encodeCommand, type RespClient, type Word } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
 import { connect, startTessera } from '../../support/start-server.ts';
 import { until } from '../../support/until.ts';
@@ -180,6 +180,46 @@ describe.runIf(memoryReturn() !== undefined)('within its limit', () => {
     expect([reply, await receiver.call('LLEN', 'l')]).toEqual(['OK', 160_000]);
     expect(await receiver.call('LINDEX', 'l', 81_233)).toBe(`1234${'abcdefghij'.repeat(210)}`);
     expect(Math.max(peakBytesOf(source), peakBytesOf(target))).toBeLessThan(limitBytes);
+  });
+
+  const fillers: Record<string, (i: number) => Word[]> = {
+    string: (i) => ['SETRANGE', 'k', i * MB, randomBytes(MB)],
+    list: () => ['RPUSH', 'k', ...Array.from({ length: 1000 }, () => randomBytes(1000))],
+    hash: (i) => ['HSET', 'k', ...Array.from({ length: 1000 }, (_, j) => [`${i}:${j}`, randomBytes(900)]).flat()],
+  };
+
+  test.for(Object.keys(fillers))('MIGRATE moves a %s that fills the room, and the AOF has it', async (type) => {
+    const [[, client], [target, receiver]] = await Promise.all([start(), start({ appendonly: 'yes' })]);
+    const count = Math.floor((0.9 * (await figure(client, 'maxmemory_effective'))) / MB);
+    for (let i = count - 1; i >= 0; i--) await client.call(...fillers[type]!(i));
+    const digest = await client.call('DEBUG', 'DIGEST');
+    expect(await client.call('MIGRATE', '127.0.0.1', target.address.port, 'k', 0, 600_000)).toBe('OK');
+    expect(await receiver.call('DEBUG', 'DIGEST')).toBe(digest);
+    expect(peakBytesOf(target)).toBeLessThan(limitBytes);
+    await target.stop();
+    const [restarted, reader] = await start({ appendonly: 'yes' }, target.dir);
+    await until('it has loaded', async () => (await figure(reader, 'loading')) === 0);
+    expect(await reader.call('DEBUG', 'DIGEST')).toBe(digest);
+    expect(peakBytesOf(restarted)).toBeLessThan(limitBytes);
+  });
+
+  test('commands that run out of memory in the middle of a large new value are refused', async () => {
+    const [server, client] = await start({ appendonly: 'yes', 'auto-aof-rewrite-percentage': '0' });
+    const count = Math.floor((0.9 * (await figure(client, 'maxmemory_effective'))) / MB);
+    for (let i = 0; i < count; i++) {
+      await client.call('SADD', `k${i % 2}`, ...Array.from({ length: 1000 }, () => randomBytes(900)));
+    }
+    const usedBytes = await figure(client, 'used_memory');
+    for (const command of ['SUNIONSTORE new k0 k1', 'ZUNIONSTORE new 2 k0 k1', 'SUNION k0 k1 k0 k1 k0']) {
+      expect(String(await client.callRaw(...command.split(' ')))).toMatch(/^-OOM/);
+    }
+    expect(await client.call('EXISTS', 'new')).toBe(0);
+    expect(await figure(client, 'used_memory')).toBeLessThan(usedBytes + MB);
+    // These may fit, depending on the garbage of the others.
+    for (const command of ['SUNION k0 k1', 'RENAME k0 a', 'RENAME a b']) {
+      await (await connect(server)).callRaw(...command.split(' ')).catch(() => undefined);
+    }
+    expect(peakBytesOf(server)).toBeLessThan(limitBytes);
   });
 
   test('a script that changes many large compressed documents fits on a nearly full server', async () => {

@@ -1,7 +1,7 @@
 /** What all JSON commands share: their key, path and value arguments, and how a JsonError becomes their reply. */
+import { assureProcessRoom } from '../../../base/process-room.ts';
 import type { Call } from '../../../commands/call/call.ts';
 import { typeOf } from '../../../keyspace/entry.ts';
-import { assureProcessRoom } from '../../../keyspace/process-room.ts';
 import * as general from '../../../protocol/errors.ts';
 import { type Handler, typeNamed } from '../../family-code.ts';
 import { Draft } from '../document/draft.ts';
@@ -101,9 +101,9 @@ export function renewBudget(call: Call): void {
  */
 export function parseArgument(call: Call, i: number): void {
   const length = call.length(i);
-  assureProcessRoom(call.control.memory.process, 2 * length);
+  assureProcessRoom(2 * length);
   draft.parse(call.bytes, call.offset(i), length);
-  assureProcessRoom(call.control.memory.process, draft.length + draft.slotCount * bytesPerSlot);
+  assureProcessRoom(draft.length + draft.slotCount * bytesPerSlot);
 }
 
 /** Returns argument `i` as an integer, which need not be exact beyond 2^53. */
