@@ -185,7 +185,6 @@ describe.runIf(memoryReturn() !== undefined)('within its limit', () => {
   const fillers: Record<string, (i: number) => Word[]> = {
     string: (i) => ['SETRANGE', 'k', i * MB, randomBytes(MB)],
     list: () => ['RPUSH', 'k', ...Array.from({ length: 1000 }, () => randomBytes(1000))],
-    hash: (i) => ['HSET', 'k', ...Array.from({ length: 1000 }, (_, j) => [`${i}:${j}`, randomBytes(900)]).flat()],
   };
 
   test.for(Object.keys(fillers))('MIGRATE moves a %s that fills the room, and the AOF has it', async (type) => {

@@ -84,8 +84,10 @@ export class Node {
   /** Returns the digest of each key's value. One command asks for all, since it has to do so within the limit. */
   async digests(): Promise<Map<string, Reply>> {
     const keys = await this.keys();
-    const digests = (await this.insist('DEBUG', 'DIGEST-VALUE', ...keys.map(bytesOf))) as Reply[];
-    return new Map(keys.map((key, i) => [key, digests[i]!]));
+    // So many keys do not fit on the stack as arguments.
+    const [digests] = await this.#clients.at(-1)!.pipeline([['DEBUG', 'DIGEST-VALUE', ...keys.map(bytesOf)]]);
+    if (!Array.isArray(digests)) throw new Error(`DEBUG DIGEST-VALUE is answered with ${JSON.stringify(digests)}`);
+    return new Map(keys.map((key, i) => [key, digests[i] as Reply]));
   }
 
   async kill(): Promise<void> {
