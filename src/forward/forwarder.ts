@@ -7,14 +7,18 @@
  *
  * The door has checked the client's rights before. Shared links log in as this node, and only for scripts as the client's user.
  */
+import { keySlot } from '../base/crc16.ts';
+import { anySlot } from '../channel/leftover-slots.ts';
+import { findKeys, KeyList } from '../commands/table/keys.ts';
 import { execId, fullNames, rows } from '../commands/table/table.ts';
+import { changesAllKeys } from '../commands/table/unnamed-keys.ts';
 import type { Session } from '../door/clients/session.ts';
 import { Wait } from '../door/clients/wait.ts';
 import type { Forwarding } from '../door/forwarding.ts';
 import { execRejected } from '../protocol/errors.ts';
 import { backlog, localCommandInTransaction } from '../protocol/forward-errors.ts';
 import type { Request } from '../protocol/request.ts';
-import { Lane, laneOf, mayBlock } from './command.ts';
+import { isWrite, Lane, laneOf, mayBlock } from './command.ts';
 import { Exchange } from './exchange.ts';
 import type { Relay } from './group/relay.ts';
 import type { Link } from './link.ts';
@@ -31,6 +35,8 @@ const orphanBytesMax = 64 * 1024 * 1024;
 
 /** Holds 1 for each command that leaves something on its link, or finds it there. */
 const needsPrivateLink = Uint8Array.from(rows, (row, id) => Number(id === execId || 'leavesWatches' in row));
+
+const keys = new KeyList();
 
 export class Forwarder implements Forwarding {
   readonly router: Router;
@@ -121,11 +127,25 @@ export class Forwarder implements Forwarding {
   }
 
   #exchange(exchange: Exchange, request: Request): void {
+    const { pipeline, blockedBy } = exchange;
+    // The end of its client cancels a blocking command.
+    if (blockedBy === undefined && !pipeline.isRelayed) pipeline.exchangeSlots ??= slotsWrittenBy(request, this.#route);
     if (this.#route > Route.owner) this.router.spread!(exchange, request);
     else if (request.id === execId) executeTransaction(exchange, request);
     else if (needsPrivateLink[request.id] === 1) watchKeys(exchange, request);
     else exchange.pass(request);
   }
+}
+
+function slotsWrittenBy(request: Request, route: Route): number[] | undefined {
+  const { id, slot, bytes } = request;
+  const isScript = laneOf[id] === Lane.script;
+  if (route <= Route.owner) return slot >= 0 && (id === execId || isScript || isWrite(id)) ? [slot] : undefined;
+  if (!isWrite(id)) return undefined;
+  if (route !== Route.slots) return changesAllKeys(request) ? [anySlot] : undefined;
+  findKeys(request, keys);
+  const slotAt = (i: number): number => keySlot(bytes, request.offset(i), request.length(i));
+  return Array.from({ length: keys.length }, (_, i) => slotAt(keys.at(i)));
 }
 
 /** Answers EXEC as if a watched key had been changed, which nobody can tell any more. */

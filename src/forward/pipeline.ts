@@ -11,6 +11,9 @@ import { assert, assertsAll } from '../base/assert.ts';
 import {
   forwardedBytesMax, forwardedDeferredBytes, forwardedLocalBytesMax, forwardedReportBytes, relayedBytesMax,
 } from '../base/capacities.ts';
+import type { Leftover } from '../channel/leftover-slots.ts';
+import { mayWrite } from '../commands/table/command.ts';
+import { flagsOf } from '../commands/table/table.ts';
 import type { Forwarded } from '../door/clients/forwarded.ts';
 import type { Session } from '../door/clients/session.ts';
 import { Wait } from '../door/clients/wait.ts';
@@ -18,7 +21,7 @@ import { BufferSink } from '../protocol/buffer-sink.ts';
 import { slotMoving } from '../protocol/forward-errors.ts';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
 import { Request } from '../protocol/request.ts';
-import { hasShortReply, isReadOf, writeRequest } from './command.ts';
+import { hasShortReply, isReadOf, Lane, laneOf, writeRequest } from './command.ts';
 import { Exchange } from './exchange.ts';
 import { selectId } from './group/places.ts';
 import type { Link, Loss, Waiter } from './link.ts';
@@ -65,6 +68,8 @@ export class Pipeline implements Forwarded, Waiter {
   blocked: Exchange | undefined;
   /** The command that the client executes next, in place of the last one. */
   sequel: Request | undefined;
+  /** The slots that an exchange writes to. Only a pipeline's first command can be such an exchange. */
+  exchangeSlots: readonly number[] | undefined;
   requestBytes = 0;
   earlyBytes = 0;
   /** Keeps commands that may be redirected, and replies that wait for earlier ones. */
@@ -78,6 +83,8 @@ export class Pipeline implements Forwarded, Waiter {
   #deliveredCount = 0;
   #unreportedBytes = 0;
   #orphanBytes = 0;
+  /** The slots whose writes wait for this pipeline, since its client sends no more. */
+  #leftover: Leftover | undefined;
   #hasWrites = false;
   #hasExchanges = false;
   /** Whether every reply so far is for the client. */
@@ -198,7 +205,27 @@ export class Pipeline implements Forwarded, Waiter {
     this.answer(number, this.isRelayed || (wasSent && isReadOf[this.#entries[number]!.id] === 0) ? undefined : errorReply(error));
   }
 
+  holdSlots(): void {
+    if (this.isRelayed) return;
+    const slots = new Set(this.exchangeSlots);
+    for (const { id, slot, isAnswered } of this.#entries.slice(0, this.#count)) {
+      const isWrite = (flagsOf[id]! & mayWrite) !== 0 || (laneOf[id] === Lane.script && isReadOf[id] === 0);
+      if (isWrite && slot >= 0 && !isAnswered) slots.add(slot);
+    }
+    if (slots.size > 0) this.#setLeftover({ slots, isRunning: true, isRemote: true });
+  }
+
+  #setLeftover(leftover: Leftover | undefined): void {
+    const { control } = this.parts.door.links;
+    if (leftover !== undefined) control.leftoverWrites.add(leftover);
+    if (this.#leftover !== undefined) control.leftoverWrites.remove(this.#leftover);
+    this.#leftover = leftover;
+    control.wakeDoors();
+    this.parts.door.planTurn();
+  }
+
   onClose(): void {
+    this.holdSlots();
     this.session = undefined;
     this.#orphanBytes = this.isRelayed ? 0 : this.requestBytes + this.#count * entryBytes;
     this.parts.orphans.bytes += this.#orphanBytes;
@@ -264,6 +291,8 @@ export class Pipeline implements Forwarded, Waiter {
       door.resume(session);
     }
     orphans.bytes -= this.#orphanBytes;
+    if (this.#leftover !== undefined) this.#setLeftover(undefined);
+    this.exchangeSlots = undefined;
     this.session = this.link = this.blocked = this.sequel = this.#observer = undefined;
     this.#count = this.#settledCount = this.#deliveredCount = this.#unreportedBytes = this.#orphanBytes = this.requestBytes = this.earlyBytes = 0;
     this.#windowCount = 0;

@@ -22,6 +22,11 @@ export function changesUnnamedKeys(request: Request, db: number, scripts: Script
   return (rows[id] as ShardCommand).readsOtherKeys!(request, scripts);
 }
 
+/** Whether a write is for whole databases, whatever their keys are. */
+export function changesAllKeys({ id }: Request): boolean {
+  return placeOf[id] === Place.everyShard;
+}
+
 function carriesUnnamedKeys({ args, argc }: Request, db: number): boolean {
   for (let part: number = planWord.firstCommand; part < argc * 2; part = nextPart(args, part)) {
     if (reachOf[args[part + partWord.id]!] !== Reach.none || args[part + partWord.db] !== db) return true;

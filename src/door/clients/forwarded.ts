@@ -14,6 +14,8 @@ export interface Forwarded {
   readonly blocked: RemoteBlock | undefined;
   /** Takes a reply of the door's own, which follows that to the last command. Returns false if it takes none now. */
   addLocal(bytes: Uint8Array, length: number): boolean;
+  /** Called when the client sends no more. Later writes then wait for those that are under way (leftovers.ts). */
+  holdSlots(): void;
   /** Called when the client is gone. */
   onClose(): void;
 }

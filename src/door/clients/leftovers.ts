@@ -5,13 +5,15 @@
  * again relies on that: the old write must not replace the new one. So other clients' writes to the same slots wait
  * (door/judge/write-order.ts), but only while the leftovers wait for nothing except the server's own work, for a lock,
  * or for other leftovers. An application may give up one connection after the other.
+ *
+ * Writes that have been forwarded in a cluster hold their slots until the owner has answered (forward/pipeline.ts).
  */
 import { keySlot } from '../../base/crc16.ts';
 import { anySlot } from '../../channel/leftover-slots.ts';
 import { mayWrite } from '../../commands/table/command.ts';
 import { findKeys, KeyList } from '../../commands/table/keys.ts';
 import { arityOf, execId, lookupForClient, lookupSubcommand, Place, placeOf } from '../../commands/table/table.ts';
-import { changesUnnamedKeys } from '../../commands/table/unnamed-keys.ts';
+import { changesAllKeys, changesUnnamedKeys } from '../../commands/table/unnamed-keys.ts';
 import { encodeRequest } from '../../protocol/encode-request.ts';
 import { internalRequestLimits } from '../../protocol/request-limits.ts';
 import { ParseStatus, RequestParser } from '../../protocol/request-parser.ts';
@@ -38,6 +40,7 @@ export class Leftovers {
   /** Notes that a client has stopped sending. */
   add(session: Session): void {
     if (session.who.isInternal || session.standIn !== undefined) return;
+    session.replies.forwarded?.holdSlots();
     this.#sessions.add(session);
     this.#update(session);
   }
@@ -69,8 +72,11 @@ export class Leftovers {
     // A client that has only been woken may have to wait again.
     const isRunning = reason !== Wait.locks && !(reason === Wait.turn && former?.isRunning === false);
     const holdsOthers = !isOver && (reason <= Wait.answer || reason === Wait.locks) && !replies.isPaced;
-    if (holdsOthers ? former?.isRunning === isRunning : former === undefined) return;
-    wait.leftoverSlots = holdsOthers ? { slots: former?.slots ?? this.#slotsOf(session), isRunning } : undefined;
+    const isRemote = replies.forwarded !== undefined;
+    if (holdsOthers ? former?.isRunning === isRunning && former.isRemote === isRemote : former === undefined) return;
+    wait.leftoverSlots = holdsOthers
+      ? { slots: former?.slots ?? this.#slotsOf(session, isRemote), isRunning, isRemote }
+      : undefined;
     if (wait.leftoverSlots !== undefined && wait.leftoverSlots.slots.size > 0) {
       control.leftoverWrites.add(wait.leftoverSlots);
     }
@@ -79,8 +85,10 @@ export class Leftovers {
     control.wakeDoors();
   }
 
-  #slotsOf(session: Session): Set<number> {
-    const { scripts } = this.#parts.control;
+  #slotsOf(session: Session, isRemote: boolean): Set<number> {
+    const { scripts, leftoverWrites } = this.#parts.control;
+    // A node that hangs must not hold up the slots of the others.
+    const awaitsNode = isRemote || leftoverWrites.someAreRemote;
     const slots = new Set<number>();
     const keys = this.#keys;
     for (const request of commandsOf(session)) {
@@ -89,7 +97,8 @@ export class Leftovers {
       if (arityOf[id]! > 0 ? argc !== arityOf[id] : argc < -arityOf[id]!) continue;
       // A client that has gone is closed in place of a blocking command.
       if (factsOf[id]!.mayWait?.(request) === true || (flagsOfCall(request, scripts) & mayWrite) === 0) continue;
-      if (changesUnnamedKeys(request, session.modes.db, scripts)) return new Set([anySlot]);
+      const isForAny = awaitsNode ? changesAllKeys(request) : changesUnnamedKeys(request, session.modes.db, scripts);
+      if (isForAny) return new Set([anySlot]);
       findKeys(request, keys);
       for (let i = 0; i < keys.length; i++) {
         slots.add(keySlot(request.bytes, request.offset(keys.at(i)), request.length(keys.at(i))));

@@ -255,10 +255,17 @@ export class Judge {
       const staysInPipeline = session.relay !== undefined && 'needsOnlySession' in rows[request.id]!;
       return staysInPipeline ? Outcome.none : this.verdict.wait(Wait.replies);
     }
-    if (request.id !== execId) return this.keys.ofPause(session, request) || Outcome.forward;
+    if (request.id !== execId) return this.#ofForwarded(session, request);
     const transaction = session.transaction!;
     const refusal = this.#refusalByNewRules(session, transaction);
-    return refusal === '' ? this.keys.ofPause(session, transaction.whole().request) || Outcome.forward : this.verdict.reject(execId, refusal);
+    if (refusal !== '') return this.verdict.reject(execId, refusal);
+    return this.#ofForwarded(session, transaction.whole().request);
+  }
+
+  /** In a group the primary keeps the order of disconnected clients' writes (forward/group/relay.ts). */
+  #ofForwarded(session: Session, request: Request): Outcome {
+    const isBehind = !this.forwarding!.router.takesAllData && this.#writeOrder.isBehindLeftovers(session, request);
+    return this.keys.ofPause(session, request) || (isBehind ? this.verdict.wait(Wait.locks) : Outcome.forward);
   }
 
   /**

@@ -5,7 +5,7 @@
  * the targets, and of their targets in turn, and is then one command over several shards, whether direct or queued.
  * A client that begins to wait after the write was judged counts as having come after it.
  *
- * A write comes behind those that a disconnected client has left for the same slot.
+ * A write comes behind those that a disconnected client has left for the same slot, here or on the way to its owner.
  */
 import { keySlot } from '../../base/crc16.ts';
 import type { Control } from '../../channel/control.ts';
@@ -13,7 +13,7 @@ import type { LeftoverSlots } from '../../channel/leftover-slots.ts';
 import type { WaitingMoves } from '../../channel/waiting-moves.ts';
 import { mayWrite } from '../../commands/table/command.ts';
 import { findKeys, KeyList } from '../../commands/table/keys.ts';
-import { changesUnnamedKeys } from '../../commands/table/unnamed-keys.ts';
+import { changesAllKeys, changesUnnamedKeys } from '../../commands/table/unnamed-keys.ts';
 import type { Request } from '../../protocol/request.ts';
 import type { Session } from '../clients/session.ts';
 import { Wait } from '../clients/wait.ts';
@@ -52,15 +52,27 @@ export class WriteOrder {
     return isNeeded && outcome <= Outcome.shardsDecide ? this.#ofCommand(session, request, outcome) : outcome;
   }
 
+  /** Whether a command has to wait for the writes of disconnected clients. */
+  isBehindLeftovers({ modes, wait: { leftoverSlots } }: Session, request: Request): boolean {
+    const leftovers = this.#leftovers;
+    if (!leftovers.areSome || leftoverSlots?.isRunning === true) return false;
+    const { scripts } = this.#control;
+    const { someAreRemote } = leftovers;
+    // Leftovers that wait for a node may wait for this very link, or for a node that waits for it.
+    if ((someAreRemote && modes.isShared) || (flagsOfCall(request, scripts) & mayWrite) === 0) return false;
+    // A node that hangs must not hold up the scripts for other nodes, whose keys are in the slot that they name.
+    if (someAreRemote ? changesAllKeys(request) : changesUnnamedKeys(request, modes.db, scripts)) {
+      return leftoverSlots === undefined || leftovers.someAreRunning;
+    }
+    return this.#namesSlot(request, leftoverSlots === undefined ? this.#hasLeftovers : this.#hasRunningLeftovers);
+  }
+
   #ofCommand(session: Session, request: Request, outcome: Outcome): Outcome {
     const { who, wait } = session;
     if (who.isInternal || wait.isAlone || (flagsOfCall(request, this.#control.scripts) & mayWrite) === 0)
       return outcome;
     const verdict = this.#verdict;
-    if (this.#leftovers.areSome && wait.leftoverSlots?.isRunning !== true) {
-      const isAhead = wait.leftoverSlots === undefined ? this.#hasLeftovers : this.#hasRunningLeftovers;
-      if (this.#mayChange(session, request, isAhead)) return verdict.wait(Wait.locks);
-    }
+    if (this.isBehindLeftovers(session, request)) return verdict.wait(Wait.locks);
     const hasLockedTarget = this.#locks.held !== 0 && this.#locks.slots.some(this.#isTarget);
     if (!hasLockedTarget && !this.#hasSourceShard(outcome)) return outcome;
     if (!this.#mayChange(session, request, this.#isSource)) return outcome;
@@ -80,7 +92,10 @@ export class WriteOrder {
 
   /** Whether the command may change a key of a slot that passes `test`. */
   #mayChange({ modes }: Session, request: Request, test: (slot: number) => boolean): boolean {
-    if (changesUnnamedKeys(request, modes.db, this.#control.scripts)) return true;
+    return changesUnnamedKeys(request, modes.db, this.#control.scripts) || this.#namesSlot(request, test);
+  }
+
+  #namesSlot(request: Request, test: (slot: number) => boolean): boolean {
     const keys = this.#keys;
     findKeys(request, keys);
     for (let i = 0; i < keys.length; i++) {

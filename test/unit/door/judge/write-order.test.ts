@@ -56,6 +56,22 @@ test.each(['end', 'disconnect'] as const)(
   },
 );
 
+test('a flush does not wait for itself when its connection closes behind older writes', async () => {
+  const [first, second, last] = [rig.connect(), rig.connect('tcp', 1), rig.connect()];
+  first.send(`SORT ${a}`, `RPUSH ${b} first`);
+  await rig.settle();
+  first.disconnect();
+  await rig.settle();
+  second.send('FLUSHDB ASYNC');
+  await rig.settle();
+  second.disconnect();
+  await rig.settle();
+  last.send(`RPUSH ${b} last`);
+  await finish();
+  await finish();
+  expect([last.received, rig.control.leftoverWrites.areSome]).toEqual([':1\r\n', false]);
+});
+
 test('a write also comes behind that of a connection which was closed while it waited for an older one', async () => {
   const [first, second, last] = [rig.connect(), rig.connect('tcp', 1), rig.connect()];
   first.send(`SORT ${a}`, `RPUSH ${b} first`);
