@@ -54,6 +54,11 @@ export function isElsewhere(situation: number): boolean {
   return (situation & ~(HOLDS | CLUSTER_DOWN)) === SlotOwner.other;
 }
 
+/** Whether this node owns a slot, or imports it key by key. */
+export function isServed(situation: number): boolean {
+  return (situation & 3) === SlotOwner.me || (situation & SlotOpen.importing) !== 0;
+}
+
 /** The slots that are being handed over, and what clients do meanwhile. */
 export interface Handover {
   /** The slots whose writes wait. */

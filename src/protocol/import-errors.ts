@@ -1,4 +1,6 @@
-/** The error with which a server refuses the writes of `tessera import` (channel/import-guards.ts). */
+/** The errors with which a server refuses the writes of `tessera import` (channel/import-guards.ts). */
+
+export const importSuspended = 'TRYAGAIN this server has changed its role since the import began';
 
 export function importRefused(db: number, isTripped: boolean): string {
   return isTripped

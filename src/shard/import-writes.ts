@@ -2,7 +2,7 @@
 import type { Call } from '../commands/call/call.ts';
 import { CommandFlag } from '../commands/table/command.ts';
 import { flagsOf, rows } from '../commands/table/table.ts';
-import { importRefused } from '../protocol/import-errors.ts';
+import { importRefused, importSuspended } from '../protocol/import-errors.ts';
 
 /** Holds 1 for each command that writes to a database. Functions belong to the whole server. */
 const writesDatabase = Uint8Array.from(rows, ({ text }, id) =>
@@ -13,7 +13,7 @@ const writesDatabase = Uint8Array.from(rows, ({ text }, id) =>
 export function refuseImportWrite(call: Call): boolean {
   const guards = call.control.importGuards;
   if (writesDatabase[call.id] === 0 || guards.isArmed(call.db)) return false;
-  call.fail(importRefused(call.db, guards.isTripped(call.db)));
+  call.fail(guards.isSuspended(call.db) ? importSuspended : importRefused(call.db, guards.isTripped(call.db)));
   return true;
 }
 

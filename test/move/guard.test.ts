@@ -1,7 +1,8 @@
 /** Without --merge, an import never replaces or deletes what a client has written to its target. */
 import { afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { MixedCluster } from '../cluster/mixed-cluster.ts';
-import { ask, detectsFailures, killMembers, settled, startMembers } from '../group/members.ts';
+import { join, openSlot, plainClient, say, startMember } from '../forward/support.ts';
+import { ask, detectsFailures, killMembers, nameOf, settled, startMembers } from '../group/members.ts';
 import { runProgram } from '../support/cluster-command.ts';
 import { isLong } from '../support/long-run.ts';
 import type { RespClient } from '../support/resp-client.ts';
@@ -131,6 +132,12 @@ async function unnoticed(following: Following, work: () => Promise<unknown>): Pr
   }
 }
 
+async function handTo(members: readonly Server[], next: number): Promise<void> {
+  const [primary] = await settled(members);
+  expect(await ask(primary!, 'GROUP', 'FAILOVER', nameOf(members[next]!))).toBe('OK');
+  await settled(members);
+}
+
 describe.runIf(isLong)('over several servers', () => {
   afterEach(killMembers);
 
@@ -145,7 +152,31 @@ describe.runIf(isLong)('over several servers', () => {
     expect(await ask(members[1], 'GET', 'key')).toBe('mine');
   });
 
-  test('so does one before the loss of the primary', async () => {
+  test('so does one to a member that has led in between', async () => {
+    const members = await startMembers({});
+    const following = await inSync(members[0], '--scan');
+    await unnoticed(following, async () => {
+      await handTo(members, 1);
+      await ask(members[1], 'SET', 'key', 'mine');
+      await handTo(members, 0);
+    });
+    expect(await following.outcome).toMatchObject({ code: 1, errors: expect.stringContaining('nobody knows') });
+    expect(await ask(members[0], 'GET', 'key')).toBe('mine');
+  });
+
+  test('an import follows one planned failover after the other', async () => {
+    const members = await startMembers({});
+    const following = await inSync(members[0], '--scan');
+    for (const [round, next] of [1, 0].entries()) {
+      await handTo(members, next);
+      await run(from, [`SET key ${round}`]);
+      await until('the write is copied', async () => (await ask(members[next]!, 'GET', 'key')) === String(round));
+    }
+    await following.end();
+    expect(following.output).not.toContain('everything again');
+  });
+
+  test('a write before the loss of the primary stays', async () => {
     const [primary, ...others] = await startMembers(detectsFailures);
     const following = await inSync(others[0]);
     await unnoticed(following, async () => {
@@ -170,5 +201,16 @@ describe.runIf(isLong)('over several servers', () => {
     await unnoticed(following, () => onAll('SET', 'key', 'mine'));
     expect(await following.outcome).toMatchObject(stopped);
     expect(await onAll('GET', 'key')).toContainEqual(['mine']);
+  });
+
+  test("a node that gets a slot refuses the import's writes", async () => {
+    const [former, next] = [await startMember(), await startMember()];
+    onTestFinished(async () => void (await Promise.all([former.server.kill(), next.server.kill()])));
+    await join([former, next]);
+    const importer = await plainClient(next);
+    await run(importer, ['CLIENT IMPORT-GUARD ON', 'CLIENT IMPORT-GUARD ARM 0', 'SET a old']);
+    await openSlot('b', former, next);
+    const [, reply] = await say(importer, 'ASKING', 'SET b old');
+    expect(reply).toMatch(/^-IMPORTGUARD this server has not seen all writes/);
   });
 });

@@ -11,12 +11,13 @@ export function importGuard(call: AnyDoorCall): void {
     Object.assign(call.session.modes, { importBit: importContext, redirects: true });
     return call.reply.ok();
   }
-  if (action !== 'arm' && action !== 'check') return call.fail(errors.syntax);
+  if (!['arm', 'check', 'claim', 'resume'].includes(action)) return call.fail(errors.syntax);
   const { config, pool } = call.server;
   const guards = pool.control.importGuards;
   const databases = Array.from({ length: call.argc - 3 }, (_, i) => call.int(i + 3));
   if (!databases.every((db) => db >= 0 && db < config.values.databases)) return call.fail(errors.dbIndexOutOfRange);
-  if (action === 'arm') for (const db of databases) guards.arm(db);
-  const refused = databases.find((db) => !guards.isArmed(db));
-  return refused === undefined ? call.reply.ok() : call.fail(importRefused(refused, guards.isTripped(refused)));
+  if (action !== 'check') for (const db of databases) guards[action as 'arm' | 'claim' | 'resume'](db);
+  const refused = databases.find((db) => !guards.isArmed(db) && !guards.isSuspended(db));
+  if (refused !== undefined) return call.fail(importRefused(refused, guards.isTripped(refused)));
+  return databases.some((db) => guards.isSuspended(db)) ? call.reply.simple('SUSPENDED') : call.reply.ok();
 }

@@ -53,7 +53,7 @@ export const client = containerRow('client', {
     anyDoorRow('import-guard', {
       arity: -3, flags: [...own, 'no_multi'],
       since: '9.0.0', summary: 'Keeps an import from overwriting what clients write.',
-      syntax: 'CLIENT IMPORT-GUARD <ON | ARM index [index ...] | CHECK index [index ...]>',
+      syntax: 'CLIENT IMPORT-GUARD <ON | <ARM | CHECK | CLAIM | RESUME> index [index ...]>',
       isInternal: true,
       execute: importGuard,
     }),

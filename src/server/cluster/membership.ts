@@ -13,7 +13,7 @@ import { lockNodesFile } from '../../cluster/nodes-file-lock.ts';
 import { openClusterNode } from '../../cluster/open-cluster-node.ts';
 import type { ReplicationPort } from '../../cluster/replication-port.ts';
 import type { ClusterSettings } from '../../cluster/settings.ts';
-import { isElsewhere, type SlotTable } from '../../cluster/slot-table.ts';
+import { isElsewhere, isServed, type SlotTable } from '../../cluster/slot-table.ts';
 import { rosterOf } from '../../cluster/sync/register.ts';
 import { myself, replicasOf } from '../../cluster/state.ts';
 import { registerOf } from '../../cluster/sync/register.ts';
@@ -140,6 +140,11 @@ export class Membership {
     const { door, config, pool: { control } } = this.#host;
     keepOwnSlots(control, state);
     control.slotClaims.set(slotClaims(table));
+    const former = door.situations;
+    const isGained = (situation: number, slot: number): boolean => isServed(situation) && !isServed(former![slot]!);
+    if (control.importGuards.areUsed && former !== undefined && situations.some(isGained)) {
+      control.importGuards.disarmAll();
+    }
     door.situations = situations;
     const allowsReadsWhenDown = config.values['cluster-allow-reads-when-down'];
     for (let slot = 0; slot < situations.length; slot++) control.slotAccess[slot] = slotAccess(situations[slot]!, allowsReadsWhenDown);

@@ -396,6 +396,7 @@ export class Replication implements Commands, StreamSource {
       this.#promotions.note();
       this.#hasFollowed = false;
     }
+    if (former !== follower) this.#host.pool.control.importGuards.suspendAll();
     const changed = this.#role.change(follower, asksToLead);
     Object.assign(this.#host.config.values, settings);
     return changed;
