@@ -62,41 +62,40 @@ describe.each<Entry>([
     ['closed', 'MULTI; SET a old; EXEC', 'MSET a new b new'],
     ['closed', 'SET a older; SET b old; SET a old', 'SET a new'],
   ])('a client that was %s behind "%s" does not undo a later "%s"', async (ending, old, later) => {
-    const bytesOf = (text: string) => text.replaceAll('; ', '\r\n') + '\r\n';
-    const [next, other] = [await plainClient(entry), await plainClient(entry)];
+    const [again, other] = [await plainClient(entry), await plainClient(entry)];
     const id = Number(await client.call('CLIENT', 'ID'));
     await succeed(third.own, 'CLIENT', 'PAUSE', 60_000, 'WRITE');
     onTestFinished(async () => void (await third.own.call('CLIENT', 'UNPAUSE')));
-    client.write(bytesOf(old));
+    client.write(`${old.replaceAll('; ', '\r\n')}\r\n`);
     await until('the old write waits at its owner', async () => (await blockedCount(third)) === 1);
     if (ending === 'closed') client.close();
     else await succeed(other, 'CLIENT', 'KILL', 'ID', id);
     // A link that has been silent for 100 ms is not given further commands.
     await sleep(150);
-    const replies = say(next, ...later.split('; '));
+    const replies = say(again, ...later.split('; '));
     await until('the new write waits', async () => (await blockedCount(entry)) + (await blockedCount(third)) === 2);
     expect([await blockedCount(third), await say(other, `SET {${local}}other 1`)]).toEqual([1, ['+OK']]);
     await succeed(third.own, 'CLIENT', 'UNPAUSE');
     await replies;
     expect(await other.call('GET', 'a')).toBe('new');
-    for (const each of [next, other]) each.close();
+    for (const each of [again, other]) each.close();
   });
 
   test("a closed client's write that waits behind a script does not undo a later one", async () => {
-    const next = await plainClient(entry);
+    const again = await plainClient(entry);
     await say(client, 'SET a first');
     const lines = [['EVAL', 'while true do end', 1, 'a'], ['SET', 'a', 'old']];
     client.write(Buffer.concat(lines.map((words) => encodeCommand(words))));
     await sleep(150);
     client.close();
     await sleep(150);
-    const replies = say(next, 'SET a new');
+    const replies = say(again, 'SET a new');
     await sleep(50);
     await until('the script is killed', async () => (await third.own.call('SCRIPT', 'KILL')) === 'OK');
     await replies;
     await sleep(50);
-    expect(await next.call('GET', 'a')).toBe('new');
-    next.close();
+    expect(await again.call('GET', 'a')).toBe('new');
+    again.close();
   });
 
   test('serves plain ioredis, and keeps each key on its owner', async () => {
