@@ -7,8 +7,7 @@
  *
  * The door has checked the client's rights before. Shared links log in as this node, and only for scripts as the client's user.
  */
-import { keySlot } from '../base/crc16.ts';
-import { anySlot } from '../channel/leftover-slots.ts';
+import { keySlot, SLOT_COUNT } from '../base/crc16.ts';
 import { findKeys, KeyList } from '../commands/table/keys.ts';
 import { execId, fullNames, rows } from '../commands/table/table.ts';
 import { changesAllKeys } from '../commands/table/unnamed-keys.ts';
@@ -142,7 +141,7 @@ function slotsWrittenBy(request: Request, route: Route): number[] | undefined {
   const isScript = laneOf[id] === Lane.script;
   if (route <= Route.owner) return slot >= 0 && (id === execId || isScript || isWrite(id)) ? [slot] : undefined;
   if (!isWrite(id)) return undefined;
-  if (route !== Route.slots) return changesAllKeys(request) ? [anySlot] : undefined;
+  if (route !== Route.slots) return changesAllKeys(request) ? [...Array(SLOT_COUNT).keys()] : undefined;
   findKeys(request, keys);
   const slotAt = (i: number): number => keySlot(bytes, request.offset(i), request.length(i));
   return Array.from({ length: keys.length }, (_, i) => slotAt(keys.at(i)));
