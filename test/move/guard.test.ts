@@ -94,6 +94,14 @@ describe('the guard of a database', () => {
     expect(await tryWrites()).toEqual(refused);
   });
 
+  test("takes a flush for the import's own, also where its door hands that to the main thread", async () => {
+    for (let i = 0; i < 4; i++) {
+      const link = await connect(target);
+      await run(link, ['CLIENT IMPORT-GUARD ON', 'SELECT 1', 'FLUSHDB ASYNC', 'CLIENT IMPORT-GUARD CHECK 1']);
+    }
+    expect(await importer.call('SET', 'a', 2)).toBe('OK');
+  });
+
   test('notices a waiting client that takes what the import pushes', async () => {
     await run(to, ['SELECT 1']);
     const popped = to.call('BLPOP', 'jobs', 0);

@@ -63,7 +63,8 @@ export class Following {
     // On a busy host an import has megabytes to catch up on.
     await until(`the import says ${form}`, () => form.test(this.output) || this.#errors !== undefined, 90_000)
       .catch((error: Error) => assert.fail(`${error.message}\n${this.output}`));
-    assert.match(`${this.output}${this.#errors ?? ''}`, form);
+    const said = `${this.output}${this.#errors ?? ''}`;
+    assert.match(said, form, `expected ${form} in:\n${said}`);
   }
 
   /** Resolves once it has ended by itself. */

@@ -31,7 +31,9 @@ export interface MainCall {
   readonly login: Login | undefined;
   readonly relayedAddress: string | undefined;
   readonly isSilent: boolean;
-  readonly modes: Pick<Modes, 'db' | 'resp' | 'noTouch' | 'readonlyMode' | 'redirects' | 'asking' | 'isShown'>;
+  readonly modes: Pick<
+    Modes, 'db' | 'resp' | 'noTouch' | 'importBit' | 'readonlyMode' | 'redirects' | 'asking' | 'isShown'
+  >;
 }
 
 export type SocketFacts = Addresses & Pick<Connection, 'descriptor'> & { readonly isOnWire: boolean };

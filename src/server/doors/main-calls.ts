@@ -77,7 +77,7 @@ export class MainCalls implements MainThread {
 
   #ask(session: Session, request: Request): void {
     const { who: { user, name, relayed }, modes } = session;
-    const { db, resp, noTouch, readonlyMode, redirects, asking, isShown, isSilent } = modes;
+    const { db, resp, noTouch, importBit, readonlyMode, redirects, asking, isShown, isSilent } = modes;
     const relayedAddress = relayed?.address;
     const { id, slot, argc, at, next } = request;
     const isShort = next - at <= shortRequestBytes;
@@ -86,7 +86,7 @@ export class MainCalls implements MainThread {
     for (let i = 0; i < argc * 2; i++) args.push(request.args[i]!);
     const call = {
       request: { id, slot, args, bytes }, user, login: session.who.login, name, relayedAddress, isSilent,
-      modes: { db, resp, noTouch, readonlyMode, redirects, asking, isShown },
+      modes: { db, resp, noTouch, importBit, readonlyMode, redirects, asking, isShown },
     };
     const letter = { kind: 'call', client: session.index, call, socket: factsOf(session) } as const;
     if (isShort) this.#mailbox.postShort(letter);
