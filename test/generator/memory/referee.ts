@@ -94,8 +94,8 @@ export class Referee {
   async checkFullness(): Promise<void> {
     const { compressedBytes } = await this.#model.sizes();
     const isRefusing = !(await this.#node.takesWrites());
-    const { fullness } = await this.#node.usage();
-    const hasRoom = compressedBytes < 0.85 * this.roomBytes;
+    const { fullness, roomBytes } = await this.#node.usage();
+    const hasRoom = compressedBytes < 0.85 * roomBytes;
     if (isRefusing ? fullness >= warningShare : fullness < warningShare || !hasRoom) return;
     const state = isRefusing ? 'writes are refused' : `the data shrinks to ${inMb(compressedBytes)}`;
     this.report('figure', `maxmemory_fullness is ${fullness}, although ${state}`);
