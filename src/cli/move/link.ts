@@ -66,7 +66,8 @@ export class Link extends Connection {
   protected override take(value: Value): void {
     if (value instanceof ErrorReply && value.text.startsWith(guardError)) {
       const reason = value.text.slice(guardError.length);
-      return this.fail(new CommandError(`the target says that ${reason}, so nothing more is copied`));
+      const advice = 'It may be incomplete: --merge copies over what it has, and --flush begins anew';
+      return this.fail(new CommandError(`the target says that ${reason}, so nothing more is copied. ${advice}`));
     }
     const isPassing = value instanceof ErrorReply && passingErrors.test(value.text);
     if (isPassing && !(this.givesRedirects && redirectOf(value) !== undefined)) return this.fail(new LinkError(value.text));

@@ -7,6 +7,7 @@ import { changeMark } from '../../keyspace/change-mark.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Sets } from '../../keyspace/sets/sets.ts';
 import * as errors from '../../protocol/errors.ts';
+import { bytesOfLargestKey } from '../call/added-bytes.ts';
 import type { Call } from '../call/call.ts';
 import { CommandOptions } from '../call/options.ts';
 import type { CommandText, ShardCommand } from '../table/command.ts';
@@ -87,6 +88,7 @@ function storeRow(name: string, summary: string, complexity: string, event: KeyE
   return shardRow(name, {
     arity: -3, flags: ['write', 'denyoom'], keys: [...oneKey('OW update'), ...allKeys('RO access', 1, 2)], extent: Extent.all,
     since: '1.0.0', summary, syntax: `${name.toUpperCase()} destination key [key ...]`, complexity,
+    ...(fill === fillWithAny && { addedBytes: (call: Call) => bytesOfLargestKey(call, 2, call.argc - 2) }),
     execute(call) {
       const operands = readOperands(call, 2, call.argc);
       if (operands !== undefined) storeSet(call, event, makeSet(call, call.length(1), fill, operands));

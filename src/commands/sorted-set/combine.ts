@@ -3,6 +3,7 @@ import { parseDouble } from '../../base/parse-double.ts';
 import { KeyEvent } from '../../effects/key-events.ts';
 import type { SortedSets } from '../../keyspace/sorted-sets/sorted-sets.ts';
 import * as errors from '../../protocol/errors.ts';
+import { bytesOfLargestKey } from '../call/added-bytes.ts';
 import type { Call } from '../call/call.ts';
 import { CommandOptions } from '../call/options.ts';
 import { WordChoice } from '../call/word-choice.ts';
@@ -83,6 +84,7 @@ function storeRow(name: string, since: string, summary: string, operation: Opera
     arity: -4, flags: ['write', 'denyoom', 'movablekeys'], keys: [...oneKey('OW update'), ...countedKeys('RO access', 2)],
     extent: Extent.all,
     since, summary, syntax: `${name.toUpperCase()} destination numkeys key [key ...]${optionSyntax}`, complexity: complexities[operation],
+    ...(operation === 'union' && { addedBytes: (call: Call) => bytesOfLargestKey(call, 3, call.int(2)) }),
     execute: handlerOf(2, name, { operation, form: 'store', options }),
   });
 }

@@ -94,7 +94,8 @@ export class ForeignReplicas {
         ? `the next write needs ${need}, and it cannot be asked whether it has that (${answer.message}). ` +
           'It goes on once it answers at that address: check its replica-announce-ip, replica-announce-port and ' +
           'protected-mode. A Valkey has to accept the masterauth or requirepass of this server'
-        : `it cannot apply the next write, which needs a server that has ${need}`;
+        : `it cannot apply the next write, which needs a server that has ${need}. Upgrade it. Or delete what it ` +
+          'cannot hold, and send it REPLICAOF NO ONE and then REPLICAOF';
     this.#host.logger.warning(`Ending the link of replica ${name}: ${reason}`);
     this.#feed.remove(session);
     this.#host.door.closeNow(session);

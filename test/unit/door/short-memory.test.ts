@@ -113,11 +113,13 @@ describe('near the limit of the process', () => {
   it.each([
     ['COPY source a', 'COPY source b'],
     [`SETRANGE a ${2 * MB} x`, `SETBIT b ${16 * MB} 1`],
+    ['SUNIONSTORE a none set', 'ZUNIONSTORE b 2 set none'],
   ])('a transaction with %s and %s is refused whole', async (...writes) => {
     const { ask, process } = open(false);
     await ask(`SETRANGE source ${2 * MB} x`, 'MSET old 1');
+    await ask(`EVAL "for i = 1, 2000 do redis.call('SADD', 'set', i .. string.rep('x', 1000)) end" 0`);
     process.commandBytes = 3 * MB;
-    expect(await ask('MULTI', 'DEL old', ...writes, 'EXEC', 'DBSIZE')).toMatch(/-EXECABORT.*OOM.*\r\n:2\r\n$/);
+    expect(await ask('MULTI', 'DEL old', ...writes, 'EXEC', 'DBSIZE')).toMatch(/-EXECABORT.*OOM.*\r\n:3\r\n$/);
   });
 
   it.each([
