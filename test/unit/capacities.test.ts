@@ -21,6 +21,7 @@ const others: Record<string, readonly string[]> = {
     'audience doorsMax',
     'control settingCount',
     'function-store shardsMax',
+    'import-guards databasesMax',
     'layout lineBytes',
     'process-memory pageBytes',
     'cold-files valueBytesMax',

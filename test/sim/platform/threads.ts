@@ -211,6 +211,8 @@ interface Job {
 const startMsMax = 60;
 
 export class Piscina extends EventEmitter {
+  /** The server looks at these only for their memory, which simulated threads do not have. */
+  readonly threads: readonly never[] = [];
   readonly #owner = running();
   readonly #role: string;
   readonly #threadsMax: number;
