@@ -14,6 +14,7 @@ import { NewsWriter } from '../channel/news.ts';
 import { ReplyFlag, ReplyKind, replyWord, requestWord, RunEnd, runEndBits, Trait } from '../channel/records.ts';
 import type { Ring } from '../channel/ring.ts';
 import type { EffectWriter } from '../effects/effect-writer.ts';
+import { endAllowance } from '../memory/growth.ts';
 import type { ReplySink, ReplyWriter } from '../protocol/reply-writer.ts';
 import type { ShardParts } from './shard-parts.ts';
 import type { Part } from './shard-queue.ts';
@@ -253,6 +254,8 @@ export class ReplyStream implements ReplySink {
       if (isGone && mayAbandon()) throw replyAbandoned;
       if (writer.end - writer.pos >= replyRecordBytesMin) return;
     }
+    // An OOM error could only cut off a reply that has begun to leave, so the command now runs to its end.
+    endAllowance();
     // Commands before this one may be acknowledged here. Those of a multi-shard batch are acknowledged at its end.
     if ((this.#traits & Trait.multiShard) === 0) this.#parts.shard.deferred.seal(this.effects.log);
     this.#close(writer, hasMessages() ? ReplyFlag.beforeNews : 0);
