@@ -2,6 +2,7 @@
 import { copyBytes } from './copy-bytes.ts';
 import { noteGarbage } from './large-garbage.ts';
 import { type MemoryRange, shrinkRing } from './system-memory.ts';
+import { scavenge } from './young-garbage.ts';
 
 export interface Pool {
   /** Frees the memory that has not been used since the last call. */
@@ -39,6 +40,12 @@ export function dropUnusedMemory(): void {
 export function dropSpareMemory(): void {
   dropUnusedMemory();
   dropUnusedMemory();
+}
+
+/** Frees what a thread can within a millisecond or two: its pools, and the buffers that have died young. */
+export function dropShortLivedMemory(): void {
+  dropSpareMemory();
+  scavenge();
 }
 
 /**

@@ -13,12 +13,21 @@ const semiSpaceMb = { shard: 16, search: 16, door: 1, snapshot: 1, log: 1 } as c
 const semiSpaceCount = 3;
 /** From a limit of 2 GB on, V8 maps its builtins again beside a thread's code, to call them faster. That takes 2 MB. */
 const smallHeapMb = 2000;
+/** A semi-space takes at most this share of the limit of the process. */
+const semiSpaceShare = 1 / 128;
+
+let semiSpaceMbMax = Infinity;
+
+/** Has further threads keep their young objects in memory that suits the limit of the process. */
+export function fitThreadsToLimit(limitBytes: number): void {
+  semiSpaceMbMax = 2 ** Math.floor(Math.log2(Math.max(1, (limitBytes * semiSpaceShare) / 2 ** 20)));
+}
 
 export function threadLimits(kind: keyof typeof semiSpaceMb = 'shard'): ResourceLimits {
   // The flag would override the limit of every new thread. Threads that run already keep their sizes.
   v8().setFlagsFromString('--max-semi-space-size=0');
   const limits = {
-    maxYoungGenerationSizeMb: semiSpaceMb[kind] * semiSpaceCount,
+    maxYoungGenerationSizeMb: Math.min(semiSpaceMb[kind], semiSpaceMbMax) * semiSpaceCount,
     ...(kind !== 'shard' && kind !== 'door' && { maxOldGenerationSizeMb: smallHeapMb }),
   };
   // V8 reserves 512 MB of address space for the compiled code of each thread, and uses a few. Under `ulimit -v` the data needs that room.

@@ -25,8 +25,8 @@ const [idleBytes, shardBytes] = [85 * mib, 1.5 * mib];
 const loadBytes = 40 * mib;
 /** The default backlog of synchronous replication is about this share of the limit in a full process. */
 const backlogShare = 1 / 32;
-/** Of what an idle process leaves, the headroom takes at most this share, or the larger one for the first threads. */
-const [headroomShare, smallHeadroomShare] = [1 / 8, 1 / 2];
+/** The headroom takes at most this share of what an idle process leaves beyond the first bytes for the data. */
+const [headroomShare, firstDataBytes] = [1 / 8, 128 * mib];
 
 export function reserveOf(limitBytes: number): number {
   return reserveBytesMin + limitBytes * reserveShare;
@@ -43,7 +43,6 @@ export function dataBudgetBytes(limitBytes: number, settings: BudgetSettings): n
   const isSynchronous = settings.group.length > 0 || settings['sync-replication'] === 'yes';
   const backlogBytes = Math.max(settings['repl-backlog-size'], isSynchronous ? limitBytes * backlogShare : 0);
   const wantedBytes = loadBytes + snapshotBytes + furtherThreadCount * threadBytes + backlogBytes;
-  const smallHeadroomBytes = Math.min(loadBytes + snapshotBytes, leftBytes * smallHeadroomShare);
-  const headroomBytes = Math.min(wantedBytes, Math.max(leftBytes * headroomShare, smallHeadroomBytes));
+  const headroomBytes = Math.min(wantedBytes, Math.max(0, leftBytes - firstDataBytes) * headroomShare);
   return Math.max(mib, Math.floor((leftBytes - headroomBytes) / dataFactor));
 }

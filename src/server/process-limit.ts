@@ -53,6 +53,8 @@ const freeableShareMax = 1 / 32;
 const checkedBytesMin = 768 * mib;
 /** Keys are evicted for clients' buffers up to this share of the limit, and for the effect logs as much. */
 const buffersShare = 1 / 16;
+/** Further threads leave the data its room up to this size, however little there is yet. */
+const expectedDataBytesMax = 256 * mib;
 /** Clients may hold this share of the reserve in any case. */
 const clientsShareMin = 1 / 4;
 /** No look comes later than it takes to reach the goal at this rate. */
@@ -64,7 +66,7 @@ const lastingMs = 1000;
 const trimmingMs = 100;
 /** Unless writes wait, garbage is collected no more often. */
 const givingBackMs = 30_000;
-/** Even then the next collection waits for this many times the duration of the last, so that commands go on. */
+/** Until half of the reserve is used, a collection waits for this many times the duration of the last. */
 const givingBackPauseFactor = 3;
 /** Below this limit of a container Node's own file does not count, which the system can page out. */
 const smallLimitBytes = 256 * mib;
@@ -292,6 +294,7 @@ export class ProcessLimit {
         0,
         Math.floor((goalBytes - snapshotBytes - outsideBytes - lostBytes - bytes * dataFactor) / threadBytes),
       );
+    const expectedBytes = Math.min(roomBytes, this.#host.config.values.maxmemory || Infinity, expectedDataBytesMax);
     this.#shared.setMarks({
       goalBytes,
       criticalBytes,
@@ -300,7 +303,7 @@ export class ProcessLimit {
       clientShareBytes: this.#limitBytes * buffersShare,
       clientBytesMin,
       dataBytesMax: roomBytes,
-      spareThreadCount: spareThreadsBeside(dataBytes),
+      spareThreadCount: spareThreadsBeside(Math.max(dataBytes, expectedBytes)),
       spareThreadCountWhenFull: spareThreadsBeside(roomBytes),
     });
   }
@@ -418,7 +421,7 @@ export class ProcessLimit {
     return this.#host.pool.control.figures.sum(Figure.clientBytes);
   }
 
-  #giveBack({ outsideBytes }: Sizes, isAcute: boolean): void {
+  #giveBack({ residentBytes, outsideBytes }: Sizes, isAcute: boolean): void {
     const { clock, threads } = this.#host;
     const closedBytes = this.#closedBytes;
     const nowMs = clock.uptimeMs();
@@ -428,7 +431,7 @@ export class ProcessLimit {
     }
     const hasGrown = outsideBytes > this.#settledBytes + this.#reserveBytes() / 4;
     const pauseMs = isAcute ? Math.min(givingBackMs, givingBackPauseFactor * this.#givingTookMs) : givingBackMs;
-    const isDue = hasGrown && nowMs >= this.#givenBackMs + pauseMs;
+    const isDue = hasGrown && (nowMs >= this.#givenBackMs + pauseMs || residentBytes > this.#shared.criticalBytes);
     if (this.#isGivingBack || !(isDue || closedBytes > 0)) return;
     this.#isGivingBack = true;
     void threads.giveBack().finally(() => {

@@ -4,7 +4,9 @@
  * to take little: they have one shard, whose thread starts when it is needed.
  */
 import { readFileSync } from 'node:fs';
+import { processLimitBytes } from '../base/host-limits.ts';
 import { printableLines } from '../base/printable.ts';
+import { fitThreadsToLimit } from '../base/thread-limits.ts';
 import type { CommandLine } from '../config/command-line.ts';
 import { Config } from '../config/config.ts';
 import { ConfigFileError } from '../config/config-error.ts';
@@ -40,6 +42,9 @@ export async function serve(commandLine: RunCommandLine): Promise<void> {
   sizeFilePool(shards, config.values['cluster-enabled'] || config.values.group.length > 0);
   enterDirectory(dir);
   config.onChange(['dir'], (values) => enterDirectory(values.dir));
+  const fitThreads = (values: ConfigValues): void => fitThreadsToLimit(processLimitBytes(values['maxmemory-process']));
+  fitThreads(config.values);
+  config.onChange(['maxmemory-process'], fitThreads);
   const wanted = keepsAllWorkers(config.values) ? shards : 1;
   const length = isSmall(config.values) ? 0 : wanted;
   const threads = Array.from({ length }, () => startPrepared('shard', rehearses(config.values)));

@@ -14,6 +14,7 @@ import { collectYoungGarbage } from '../base/young-garbage.ts';
 import { setSleeper } from '../base/sleep.ts';
 import type { Control } from '../channel/control.ts';
 import { publishHeap, watchGarbageCollection } from '../channel/gc-watch.ts';
+import { Pressure } from '../channel/process-memory.ts';
 import type { BigRequest } from '../channel/records.ts';
 import { noOwner, type ShardOwners } from '../channel/shard-owners.ts';
 import type { ShardStats } from '../channel/shard-stats.ts';
@@ -178,7 +179,8 @@ export class ShardThread implements Loop {
       this.#dutiesOf(shard).purge();
       this.#dueMs[shard] = 0;
     }
-    this.#purgeEndMs = nowMs + purgeMsMax;
+    // Near the limit of the process the next collection must not wait for the purge.
+    this.#purgeEndMs = nowMs + (this.#control.memory.process.pressure >= Pressure.short ? 0 : purgeMsMax);
     return 0;
   }
 

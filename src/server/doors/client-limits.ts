@@ -1,4 +1,5 @@
 /** Closes clients that owe more than client-output-buffer-limit allows, or have been idle for longer than `timeout`. */
+import { dropShortLivedMemory } from '../../base/spare-memory.ts';
 import { Figure } from '../../channel/door-figures.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import type { Session } from '../../door/clients/session.ts';
@@ -55,6 +56,8 @@ export class ClientLimits {
     const holdLittle = Math.max(pendingBytes, figures.sum(Figure.clientBytes)) < process.clientBytesMin;
     // Once the data alone has used up the reserve, as a script may have it do, closing such clients saves nothing.
     if (holdLittle && process.closingBytes > process.ceilingBytes) return false;
+    if (!process.exceeds('closingBytes')) return false;
+    dropShortLivedMemory();
     return process.exceeds(holdLittle ? 'ceilingBytes' : 'closingBytes');
   }
 

@@ -5,7 +5,7 @@
  * Above the goal, only clients in the middle of a command or a transaction are read, since they free memory when they
  * finish. Above the closing mark nobody is. The main thread closes clients if that does not help.
  */
-import { dropSpareMemory } from '../../base/spare-memory.ts';
+import { dropShortLivedMemory } from '../../base/spare-memory.ts';
 import { processResidentBytes } from '../../base/system-memory.ts';
 import { Figure } from '../../channel/door-figures.ts';
 import { clientBytes } from '../../commands/connection/client-line.ts';
@@ -41,8 +41,6 @@ export class ReadPause {
   }
 
   readonly #poll = (): void => {
-    // Pools keep the buffers of clients that have finished or gone.
-    dropSpareMemory();
     if (this.#node.clock.uptimeMs() < this.#untilMs && this.#pauseIfDue()) return;
     clearInterval(this.#timer);
     this.#timer = undefined;
@@ -54,7 +52,10 @@ export class ReadPause {
     const { door, pool } = this.#node;
     const { figures, memory } = pool.control;
     const { limitBytes, goalBytes, closingBytes, clientShareBytes, clientBytesMin } = memory.process;
-    const residentBytes = limitBytes === 0 ? 0 : this.#residentBytes();
+    if (limitBytes === 0 || this.#residentBytes() <= goalBytes) return false;
+    // Pools keep the buffers of clients that have finished or gone.
+    dropShortLivedMemory();
+    const residentBytes = this.#residentBytes();
     if (residentBytes <= goalBytes) return false;
     const sessions = [...door.sessions].filter(mayPause);
     for (const { connection } of sessions) connection.input.releaseIfEmpty();

@@ -103,12 +103,38 @@ describe('the limit of the process', () => {
 
   it('leaves the data the same room, whatever the heaps and buffers take within their part', () => {
     const rooms = [80, 100, 113].map((outsideMb) => {
-      const { control, world, look } = open('noeviction', 256);
+      const { control, world, look } = open('noeviction', 768);
       world.outsideBytes = outsideMb * mib;
       for (const afterMs of [10, 1000]) look(afterMs);
       return Math.round(control.memory.process.roomBytes[0]! / mib);
     });
-    expect(rooms).toEqual([61, 61, 61]);
+    expect(rooms).toEqual([rooms[0], rooms[0], rooms[0]]);
+    expect(rooms[0]).toBeGreaterThan(520);
+  });
+
+  it('sets no headroom aside under a small limit, and keeps that data when the process grows by 40 MB', () => {
+    const { rig, world, look, write } = open('allkeys-lru', 256);
+    world.outsideBytes = 80 * mib;
+    write(110);
+    const [fullBytes, evictedCount] = [rig.usedBytes, rig.evictedCount];
+    expect(fullBytes).toBeGreaterThan(90 * mib);
+    world.outsideBytes = 120 * mib;
+    for (const afterMs of [10, 1000, 1000]) look(afterMs);
+    rig.settle();
+    expect(rig.evictedCount - evictedCount).toBeLessThan(16);
+  });
+
+  it('collects garbage again at once when half of the reserve is used', async () => {
+    const { world, look } = open('noeviction', 256);
+    const givingsAt = async (outsideMb: number): Promise<number> => {
+      world.outsideBytes = outsideMb * mib;
+      look();
+      // The collection takes half a second, and frees it all.
+      Object.assign(world, { nowMs: world.nowMs + 500, outsideBytes: 100 * mib });
+      await vi.advanceTimersByTimeAsync(0);
+      return world.givings;
+    };
+    expect([await givingsAt(228), await givingsAt(228), await givingsAt(240)]).toEqual([1, 1, 2]);
   });
 
   it("keeps a snapshot's memory free beside heaps that outgrow their part, and gives it to that snapshot", () => {
@@ -133,9 +159,9 @@ describe('the limit of the process', () => {
     ]);
   });
 
-  it('keeps loaded data above that room as long as it fits, and lets it grow no further', () => {
+  it('keeps loaded data above that room as long as it fits, and lets it grow by a few percent', () => {
     const { rig, control, world, look, write } = open('allkeys-lru', 200);
-    world.outsideBytes = 80 * mib;
+    world.outsideBytes = 90 * mib;
     control.settings[Setting.keepsAllKeys] = 1;
     write(60);
     control.settings[Setting.keepsAllKeys] = 0;
@@ -144,15 +170,19 @@ describe('the limit of the process', () => {
     const loadedBytes = rig.usedBytes;
     expect([rig.evictedCount, loadedBytes > 60 * mib]).toEqual([0, true]);
     write(10);
-    expect(rig.usedBytes).toBeLessThan(loadedBytes * 1.04);
+    expect(rig.usedBytes).toBeLessThan(loadedBytes * 1.08);
   });
 
-  it('has memory for further threads only beside the data', () => {
-    const { control, write } = open('noeviction', 256);
-    const { process } = control.memory;
-    expect([process.spareThreadCount, process.spareThreadCountWhenFull]).toEqual([2, 0]);
-    write(50);
-    expect(process.spareThreadCount).toBe(0);
+  it('has memory for further threads only beside the data, and beside all the room of a small limit', () => {
+    const counts = [256, 400, 768].map((limitMb) => {
+      const { process } = open('noeviction', limitMb).control.memory;
+      return [process.spareThreadCount, process.spareThreadCountWhenFull];
+    });
+    expect(counts).toEqual([
+      [0, 0],
+      [0, 0],
+      [8, 0],
+    ]);
   });
 
   it('evicts by the policy, and for the rest of the process only when that stays large', () => {
