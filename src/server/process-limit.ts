@@ -62,6 +62,8 @@ const bytesPerMs = 2 * mib;
 const [periodMsMin, periodMsMax] = [10, 1000];
 /** Heaps and buffers take room from the data only once they have stayed for so long. Until then writes wait. */
 const lastingMs = 1000;
+/** A fast writer cannot get from this share of the room to its end between two looks. */
+const doubtedShare = 1 / 2;
 /** The allocator returns its free pages at most this often. */
 const trimmingMs = 100;
 /** Unless writes wait, garbage is collected no more often. */
@@ -123,6 +125,11 @@ function uncountedBytesOf(containerBytes: number, fileBytes: () => number): numb
   return containerBytes < smallLimitBytes ? Math.min(fileBytes(), smallLimitBytes - containerBytes) : 0;
 }
 
+/** Returns how much data fits into so much resident memory. */
+function roomIn(bytes: number): number {
+  return Math.max(1, Math.floor(bytes / dataFactor));
+}
+
 export class ProcessLimit {
   readonly #host: ProcessLimitParts['host'];
   readonly #clients: ProcessLimitParts['clients'];
@@ -151,6 +158,7 @@ export class ProcessLimit {
   /** What clients held at that collection. */
   #settledClientBytes = 0;
   #isGivingBack = false;
+  #awaitsCollection = false;
   #givenBackMs = -Infinity;
   #givingTookMs = 0;
   #trimmedMs = -Infinity;
@@ -190,7 +198,7 @@ export class ProcessLimit {
     const goalBytes = this.#followLimit(sizes.residentBytes);
     this.#followLoad(sizes.dataBytes);
     this.#followOverhead(sizes, goalBytes);
-    const roomBytes = this.#roomBesideOthers(sizes);
+    const roomBytes = this.#roomAfterCollection(sizes);
     if (sizes.residentBytes <= goalBytes) this.#withinGoalMs = this.#host.clock.uptimeMs();
     this.#setMarks(sizes, goalBytes, roomBytes);
     if (this.#isChecked(sizes.residentBytes)) this.#hold(sizes, goalBytes, roomBytes);
@@ -261,8 +269,22 @@ export class ProcessLimit {
     this.#loadedBytes = Math.min(mayRise ? Infinity : this.#loadedBytes, Math.ceil(dataBytes * loadedFactor));
   }
 
+  /**
+   * Returns the room as if the growth since the last collection were garbage, if that makes much of a difference.
+   * Before the data needs that difference, writes wait for a collection that tells.
+   */
+  #roomAfterCollection(sizes: Sizes): number {
+    const lastingBytes = this.#lastingBytes();
+    const toleratedBytes = this.#reserveBytes() * waitingShare;
+    const sureBytes = this.#roomBeside(sizes, lastingBytes);
+    const hopedBytes = this.#roomBeside(sizes, Math.min(lastingBytes, this.#settledBytes + sizes.lostBytes));
+    const isInDoubt = hopedBytes > sureBytes + toleratedBytes && sizes.dataBytes > sureBytes * doubtedShare;
+    this.#awaitsCollection = isInDoubt && sizes.dataBytes > sureBytes - toleratedBytes;
+    return isInDoubt ? hopedBytes : sureBytes;
+  }
+
   /** Only the server's own limit lowers the room below the data. Other processes just keep the data from growing. */
-  #roomBesideOthers(sizes: Sizes): number {
+  #roomBeside(sizes: Sizes, overheadBytes: number): number {
     const { values } = this.#host.config;
     const hostBytes = processLimitBytes(0);
     const ownBytes = values['maxmemory-process'] || hostBytes + uncountedBytesOf(hostBytes, () => usualFileBytes);
@@ -275,10 +297,10 @@ export class ProcessLimit {
     // The data grows only while a snapshot fits below the goal. What is there may use the reserve until writes wait.
     const waitingBytes = ownBytes - reserveOf(ownBytes) * (1 - waitingShare);
     const loadedBytes = Math.max(this.#loadedBytes, Math.min(budgetBytes, this.#loadedBytes * copyFactor));
-    const setAsideBytes = Math.max(0, this.#snapshotlessBytes + snapshotBytes - this.#lastingBytes());
+    const savingBytes = Math.max(overheadBytes, Math.min(overheadBytes, this.#snapshotlessBytes) + snapshotBytes);
     return Math.max(
-      Math.min(budgetBytes, this.#roomBelow(this.#limitBytes - this.#reserveBytes() - setAsideBytes)),
-      Math.min(Math.max(heldBytes, Math.floor(loadedBytes)), this.#roomBelow(waitingBytes)),
+      Math.min(budgetBytes, roomIn(this.#limitBytes - this.#reserveBytes() - savingBytes)),
+      Math.min(Math.max(heldBytes, Math.floor(loadedBytes)), roomIn(waitingBytes - overheadBytes)),
     );
   }
 
@@ -347,7 +369,7 @@ export class ProcessLimit {
     // Writes no longer go on while an excess is evicted.
     if (isAcute) control.memory.stateOf(allDatabases).inheritedBytes[0] = 0;
     shared.pressure = this.#pressureOf(sizes, goalBytes);
-    if (residentBytes <= goalBytes && roomBytes > dataBytes + reserveBytes / 4) return;
+    if (residentBytes <= goalBytes && roomBytes > dataBytes + reserveBytes / 4 && !this.#awaitsCollection) return;
     if (residentBytes > goalBytes) this.#closeClients(sizes, goalBytes);
     this.#giveBack(sizes, isAcute);
     if (shared.roomBytes[0]! <= Math.ceil(dataBytes * heldFactor)) this.#warn(sizes);
@@ -362,7 +384,7 @@ export class ProcessLimit {
     }
     const passingShare = (outsideBytes + lostBytes - this.#lastingBytes()) / this.#reserveBytes();
     const mayGain = usedShare - passingShare <= waitingShare || spareBytes > tightIgnoredBytes;
-    if (usedShare > waitingShare && mayGain) return Pressure.waiting;
+    if ((usedShare > waitingShare && mayGain) || this.#awaitsCollection) return Pressure.waiting;
     if (usedShare > 0) return Pressure.short;
     return usedShare > -2 ? Pressure.near : Pressure.none;
   }
@@ -383,11 +405,6 @@ export class ProcessLimit {
 
   #lastingBytes(): number {
     return Math.min(this.#overheadBytes, this.#formerOverheadBytes);
-  }
-
-  /** Returns what the rest of the process leaves for the data below a resident size. */
-  #roomBelow(markBytes: number): number {
-    return Math.max(1, Math.floor((markBytes - this.#lastingBytes()) / dataFactor));
   }
 
   #setRoom(roomBytes: number, dataBytes: number): void {
@@ -432,7 +449,7 @@ export class ProcessLimit {
     const hasGrown = outsideBytes > this.#settledBytes + this.#reserveBytes() / 4;
     const pauseMs = isAcute ? Math.min(givingBackMs, givingBackPauseFactor * this.#givingTookMs) : givingBackMs;
     const isDue = hasGrown && (nowMs >= this.#givenBackMs + pauseMs || residentBytes > this.#shared.criticalBytes);
-    if (this.#isGivingBack || !(isDue || closedBytes > 0)) return;
+    if (this.#isGivingBack || !(isDue || this.#awaitsCollection || closedBytes > 0)) return;
     this.#isGivingBack = true;
     void threads.giveBack().finally(() => {
       this.#isGivingBack = false;
@@ -441,6 +458,7 @@ export class ProcessLimit {
       this.#closedBytes -= closedBytes;
       this.#settledBytes = this.#measure().outsideBytes;
       this.#settledClientBytes = this.#clientBytes();
+      if (this.#awaitsCollection && !this.#isStopped) this.look();
     });
   }
 

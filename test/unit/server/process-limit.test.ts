@@ -36,12 +36,15 @@ function open(policy: string, limitMb: number) {
     world.outsideBytes += freedBytes;
     return freedBytes;
   };
+  const collections: (() => void)[] = [];
+  const giveBack = () => ({ finally: (onEnd: () => void) => (world.givings += collections.push(onEnd)) });
+  const endCollection = (): void => collections.pop()?.();
   const host = {
     clock: { now: () => world.nowMs, uptimeMs: () => world.nowMs },
     config: { values: { ...defaultValues(), shards: 2, 'io-threads': 1, 'maxmemory-process': limitMb * mib } },
     logger: { warning: (text: string) => warnings.push(text) },
     pool: { control, keyspaces },
-    threads: { giveBack: async () => void world.givings++ },
+    threads: { giveBack },
   } as unknown as ProcessLimitParts['host'];
   const system = {
     residentBytes,
@@ -60,13 +63,14 @@ function open(policy: string, limitMb: number) {
     let accepted = 0;
     for (let i = 0; i < megabytes * 16; i++) {
       look();
+      endCollection();
       accepted += Number(rig.write(`SETRANGE key:${keyCount++} 65000 x`)) / 16;
     }
     return accepted;
   };
   rig.limitBytes = 0;
   look();
-  return { rig, world, control, residentBytes, look, write, warnings };
+  return { rig, world, control, residentBytes, look, write, endCollection, warnings };
 }
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }));
@@ -124,17 +128,36 @@ describe('the limit of the process', () => {
     expect(rig.evictedCount - evictedCount).toBeLessThan(16);
   });
 
-  it('collects garbage again at once when half of the reserve is used', async () => {
-    const { world, look } = open('noeviction', 256);
-    const givingsAt = async (outsideMb: number): Promise<number> => {
+  it.each([
+    [80, true],
+    [125, false],
+  ])('refuses a write only after a collection, which leaves %i MB', (leftMb, hasRoom) => {
+    const { rig, control, world, look, write, endCollection } = open('noeviction', 256);
+    world.outsideBytes = 80 * mib;
+    write(62);
+    world.outsideBytes = 125 * mib;
+    for (const afterMs of [1000, 1000]) look(afterMs);
+    expect([control.memory.process.pressure, rig.limit.delaysWrites(), world.givings]).toEqual([
+      Pressure.waiting,
+      true,
+      1,
+    ]);
+    world.outsideBytes = leftMb * mib;
+    endCollection();
+    expect([rig.limit.delaysWrites(), write(5) === 5]).toEqual([false, hasRoom]);
+  });
+
+  it('collects garbage again at once when half of the reserve is used', () => {
+    const { world, look, endCollection } = open('noeviction', 256);
+    const givingsAt = (outsideMb: number): number => {
       world.outsideBytes = outsideMb * mib;
       look();
       // The collection takes half a second, and frees it all.
       Object.assign(world, { nowMs: world.nowMs + 500, outsideBytes: 100 * mib });
-      await vi.advanceTimersByTimeAsync(0);
+      endCollection();
       return world.givings;
     };
-    expect([await givingsAt(228), await givingsAt(228), await givingsAt(240)]).toEqual([1, 1, 2]);
+    expect([228, 228, 240].map(givingsAt)).toEqual([1, 1, 2]);
   });
 
   it("keeps a snapshot's memory free beside heaps that outgrow their part, and gives it to that snapshot", () => {
@@ -186,7 +209,7 @@ describe('the limit of the process', () => {
   });
 
   it('evicts by the policy, and for the rest of the process only when that stays large', () => {
-    const { rig, world, look, write } = open('allkeys-lru', 200);
+    const { rig, world, look, write, endCollection } = open('allkeys-lru', 200);
     expect(write(60)).toBe(60);
     const fullBytes = rig.usedBytes;
     const usedAfter = (...periods: (readonly [outsideMb: number, ms: number])[]): number => {
@@ -199,7 +222,9 @@ describe('the limit of the process', () => {
     };
     expect(usedAfter([150, 10], [150, 300], [100, 10], [100, 1000])).toBeGreaterThan(fullBytes * 0.98);
     expect(world.givings).toBe(1);
-    expect(usedAfter([158, 10], [158, 1000], [158, 1000])).toBeLessThan(fullBytes / 2);
+    expect(usedAfter([158, 10], [158, 1000], [158, 1000])).toBeGreaterThan(fullBytes * 0.98);
+    endCollection();
+    expect(usedAfter([158, 10])).toBeLessThan(fullBytes / 2);
   });
 
   it('has writes wait for compaction, and evicts nothing for the gaps', () => {
