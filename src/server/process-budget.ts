@@ -8,7 +8,7 @@ import { tightPercent } from '../shard/compaction.ts';
 import { doorThreadCount, type DoorSettings } from './doors/door-count.ts';
 
 export type BudgetSettings = Required<DoorSettings> &
-  Pick<ConfigValues, 'shards' | 'io-threads-always-active' | 'repl-backlog-size'>;
+  Pick<ConfigValues, 'shards' | 'io-threads-always-active' | 'repl-backlog-size' | 'appendonly'>;
 
 const mib = 2 ** 20;
 /** The reserve is for what comes between two measurements, such as large replies, and for the system's page tables. */
@@ -27,6 +27,8 @@ const loadBytes = 40 * mib;
 const backlogShare = 1 / 32;
 /** The headroom takes at most this share of what an idle process leaves beyond the first bytes for the data. */
 const [headroomShare, firstDataBytes] = [1 / 8, 128 * mib];
+/** With an AOF, whose thread, logs and rewrites come on top, the first threads get theirs up to this share of all. */
+const loggingShare = 1 / 2;
 
 export function reserveOf(limitBytes: number): number {
   return reserveBytesMin + limitBytes * reserveShare;
@@ -43,6 +45,7 @@ export function dataBudgetBytes(limitBytes: number, settings: BudgetSettings): n
   const isSynchronous = settings.group.length > 0 || settings['sync-replication'] === 'yes';
   const backlogBytes = Math.max(settings['repl-backlog-size'], isSynchronous ? limitBytes * backlogShare : 0);
   const wantedBytes = loadBytes + snapshotBytes + furtherThreadCount * threadBytes + backlogBytes;
-  const headroomBytes = Math.min(wantedBytes, Math.max(0, leftBytes - firstDataBytes) * headroomShare);
+  const leastBytes = settings.appendonly ? Math.min(loadBytes + snapshotBytes, leftBytes * loggingShare) : 0;
+  const headroomBytes = Math.min(wantedBytes, Math.max(0, leastBytes, (leftBytes - firstDataBytes) * headroomShare));
   return Math.max(mib, Math.floor((leftBytes - headroomBytes) / dataFactor));
 }

@@ -7,6 +7,7 @@ import { fileSystem } from '../../base/lazy-modules.ts';
 import { OneAtATime } from '../../base/one-at-a-time.ts';
 import { ProgramPages } from '../../base/program-pages.ts';
 import { Figure } from '../../channel/door-figures.ts';
+import { Pressure } from '../../channel/process-memory.ts';
 import { Counter } from '../../channel/shard-stats.ts';
 import type { Wire } from '../../socket/wire/wire.ts';
 import { hasFilesForThreads, openFilesMax } from '../descriptor-limit.ts';
@@ -188,6 +189,7 @@ export class ThreadKeeper {
         usedBytes: pool.keyspaces.reduce((sum, { arena }) => sum + arena.usedByPurpose().index, 0), workerCount: locks.owners.indexerCount,
       },
       spareThreadCount: pool.control.memory.process.spareThreadCount,
+      isNearLimit: pool.control.memory.process.pressure !== Pressure.none,
       freeCores: () => this.#freeCores.measure(now.atMs),
     };
   }

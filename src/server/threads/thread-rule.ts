@@ -56,8 +56,10 @@ export interface Load {
   readonly usedBytes: number;
   /** The size of the indexes, and how many of the first workers see to them. Absent without indexes. */
   readonly indexes?: { readonly usedBytes: number; readonly workerCount: number } | undefined;
-  /** For how many further threads the process has memory. One beside those at slow commands starts in any case. */
+  /** For how many further threads the process has memory. */
   readonly spareThreadCount?: number;
+  /** Whether the process is near its limit. Until then a worker beside those at slow commands starts in any case. */
+  readonly isNearLimit?: boolean;
   /** Asked only while threads are busy. */
   readonly freeCores: () => number;
 }
@@ -123,7 +125,9 @@ export class ThreadRule {
     this.#waitingShare += (Number(waitingCount > 0) - this.#waitingShare) * newestWeight;
     const forBackground = Math.max(doors.length, workersForData(usedBytes, this.#cores));
     const useful = this.#waitingShare >= waitingShareMin ? Infinity : forBackground;
-    const workerCount = this.#workers.next(workers, Math.max(workersBesideStuck(load), indexers), freeCores, useful);
+    const fitting = load.isNearLimit === true ? workers.length + spareThreadCount : Infinity;
+    const workersMin = Math.max(Math.min(fitting, workersBesideStuck(load)), indexers);
+    const workerCount = this.#workers.next(workers, workersMin, freeCores, useful);
     const excess = allShardsHeld - serialShareMax * doors.reduce((sum, share) => sum + share, 0);
     this.#serialExcess += (excess - this.#serialExcess) * newestWeight;
     const wanted = this.#doors.next(doors, 1, freeCores, this.#serialExcess > 0 ? 1 : Infinity);
