@@ -189,7 +189,7 @@ export class ThreadKeeper {
         usedBytes: pool.keyspaces.reduce((sum, { arena }) => sum + arena.usedByPurpose().index, 0), workerCount: locks.owners.indexerCount,
       },
       spareThreadCount: pool.control.memory.process.spareThreadCount,
-      isNearLimit: pool.control.memory.process.pressure !== Pressure.none,
+      isNearLimit: pool.control.memory.process.pressure !== Pressure.none || this.#host.door.loading,
       freeCores: () => this.#freeCores.measure(now.atMs),
     };
   }

@@ -58,7 +58,7 @@ export interface Load {
   readonly indexes?: { readonly usedBytes: number; readonly workerCount: number } | undefined;
   /** For how many further threads the process has memory. */
   readonly spareThreadCount?: number;
-  /** Whether the process is near its limit. Until then a worker beside those at slow commands starts in any case. */
+  /** Whether the limit is near, or a load may bring it near. Until then a worker beside stuck ones always starts. */
   readonly isNearLimit?: boolean;
   /** Asked only while threads are busy. */
   readonly freeCores: () => number;

@@ -119,6 +119,8 @@ test('a node begins with one worker, however many doors and how much data it has
 
 test.each([
   ['one worker at a slow command', { workers: [1], stuckCount: 1, usedCores: 1 }, 2],
+  ['one near the limit', { workers: [1], stuckCount: 1, usedCores: 1, isNearLimit: true, spareThreadCount: 0 }, 1],
+  ['one with spare memory', { workers: [1], stuckCount: 1, usedCores: 1, isNearLimit: true, spareThreadCount: 1 }, 2],
   ['one of two', { workers: [1, 0], stuckCount: 1, usedCores: 1, waitingCount: 5 }, 2],
   ['both, while no shard waits', { workers: [1, 1], stuckCount: 2, usedCores: 2 }, 3],
   ['both, while many wait', { workers: [1, 1], stuckCount: 2, usedCores: 2, waitingCount: 9 }, 4],
