@@ -18,7 +18,9 @@ import { backlengthBytes, elementBytesAt, elementEquals, encodedBytesAt, encoded
 import { EMPTY_LISTPACK_BYTES, LISTPACK_HEADER_BYTES, UNKNOWN_COUNT } from './listpack-reader.ts';
 import { ListpackValue } from './listpack-value.ts';
 import { Listpack, LISTPACK_BYTES_MAX } from './listpack.ts';
-import { copyHeaderBytes, freePackedNode, packNode, plainNodeBytes, readPackedNode } from './packed-node.ts';
+import {
+  copyHeaderBytes, copyPackedNode, freePackedNode, packNode, plainNodeBytes, readPackedNode,
+} from './packed-node.ts';
 import { ENTRY_ELEMENTS, EntryFlag, type StreamEntry } from './stream-entry.ts';
 import { ID_WORDS, StreamId } from './stream-id.ts';
 
@@ -157,6 +159,29 @@ export class StreamNodes {
     const node = this.#record(listpack);
     id.store(this.#arena.i32, node * 2);
     return node;
+  }
+
+  /** Copies a node of this or of another arena. One that is packed stays so. */
+  copyFrom(from: StreamNodes, source: number): number {
+    const arena = this.#arena;
+    const theirs = from.listpackOf(source);
+    const node = arena.alloc(RECORD_BYTES, Purpose.structure);
+    try {
+      copyBytes(arena.u8, node * 8, from.#arena.u8, source * 8, RECORD_BYTES);
+      const copy = from.isPacked(source) ? copyPackedNode(from.#arena, theirs, arena) : this.#copyPlain(from, source);
+      arena.i32[node * 2 + LISTPACK] = copy;
+    } catch (error) {
+      arena.free(node, Purpose.structure);
+      throw error;
+    }
+    return node;
+  }
+
+  #copyPlain(from: StreamNodes, source: number): number {
+    const bytes = from.totalBytes(source);
+    const listpack = this.#listpack.create(bytes + SPARE_BYTES);
+    copyBytes(this.#arena.u8, listpack * 8, from.#arena.u8, from.listpackOf(source) * 8, bytes);
+    return listpack;
   }
 
   /** Makes room for an entry, so that `append` needs no memory. The size is only computed exactly if a rough estimate is not enough. */

@@ -8,6 +8,7 @@ import { chargeTo } from '../../keyspace/accounts.ts';
 import {
   encodingOf, expiryOf, isBlessed, isOutside, typeOf, valueLength, valueOffset, ValueType,
 } from '../../keyspace/entry.ts';
+import { copyStream } from '../../persistence/rdb/stream-codec.ts';
 import { dumpValue, restorePayload } from '../../persistence/rdb/value-codec.ts';
 import type { Call } from '../call/call.ts';
 import { stringUnder } from '../string/write-string.ts';
@@ -97,7 +98,10 @@ function placeString(call: Call, source: number, target: number, db: number, byt
 
 function placeCopy(call: Call, source: number, target: number, db: number): number {
   const from = call.keyspaceOf(1);
-  if (from.kindOf(source).copyFrom !== undefined) return placeCollection(call, source, target, db);
+  const hasBlockCopy = from.kindOf(source).copyFrom !== undefined || typeOf(from.arena, source) === ValueType.stream;
+  if (hasBlockCopy) return placeCollection(call, source, target, db);
+  // The payload is there beside the copy.
+  assureProcessRoom(2 * from.entryBytes(source));
   const payload = dumpValue(from, source);
   return restorePayload(payload, 0, payload.length, {
     keyspace: call.keyspaceOf(target), db, slot: call.slotOf(target), key: call.bytes, keyAt: call.offset(target),
@@ -111,7 +115,8 @@ function placeCollection(call: Call, source: number, target: number, db: number)
   const to = call.keyspaceOf(target);
   const entry = to.prepare(call.bytes, call.offset(target), call.length(target), typeOf(from.arena, source), expiryOf(from.arena, source));
   try {
-    to.copyValue(from, source, entry);
+    if (typeOf(from.arena, source) === ValueType.stream) copyStream(from.streams, source, to.streams, entry);
+    else to.copyValue(from, source, entry);
   } catch (error) {
     to.discard(entry);
     throw error;

@@ -17,11 +17,11 @@ import { compressWhileLoading } from '../../keyspace/node-packing.ts';
 import { writeLong64 } from '../../keyspace/streams/group-records.ts';
 import { HeadWord } from '../../keyspace/streams/stream-head.ts';
 import type { Streams } from '../../keyspace/streams/streams.ts';
-import { StreamId } from '../../structures/stream-id.ts';
+import { ID_WORDS, StreamId } from '../../structures/stream-id.ts';
 import { expectFormat } from './bad-format.ts';
-import type { RdbReader } from './rdb-reader.ts';
+import { RdbReader } from './rdb-reader.ts';
 import { RdbType } from './rdb-types.ts';
-import type { RdbWriter } from './rdb-writer.ts';
+import { RdbWriter } from './rdb-writer.ts';
 import { NodeCheck } from './stream-check.ts';
 import { readEntries } from './stream-mending.ts';
 import { hasUnowned, readGroups, writeGroups } from './stream-groups-codec.ts';
@@ -52,8 +52,7 @@ export const streamCodec: TypeCodec = {
     const head = streams.create(entry);
     readNodes(reader, keyspace, entry);
     readFacts(reader, rdbType, streams, head);
-    readGroups(reader, rdbType, streams, head);
-    if (rdbType >= RdbType.streamListpacks4) readProducers(reader, streams, head);
+    readGroupsAndProducers(reader, rdbType, streams, head);
   },
 };
 
@@ -103,13 +102,46 @@ export function writeWithoutEntries(writer: RdbWriter, { streams }: Keyspace, en
 }
 
 function writeBehindIds(writer: RdbWriter, streams: Streams, head: number): void {
-  const rdbType = typeFor(writer, streams, head);
   writeUnsigned(writer, streams.arena.i32, head * 2 + HeadWord.entriesAdded);
+  writeGroupsAndProducers(writer, streams, head, typeFor(writer, streams, head));
+}
+
+function writeGroupsAndProducers(writer: RdbWriter, streams: Streams, head: number, rdbType: number): void {
   writeGroups(writer, streams, head, rdbType);
   if (rdbType >= RdbType.streamListpacks4) writeProducers(writer, streams, head);
 }
 
+// Copying.
+
+/**
+ * Gives a prepared entry a copy of a stream, maybe of another shard. Nodes are copied as they are, so compressed ones
+ * are not expanded. Only groups and producers go through their serialized form. Throws ArenaFullError.
+ */
+export function copyStream(from: Streams, source: number, streams: Streams, entry: number): void {
+  const theirs = from.headOf(source);
+  const head = streams.create(entry);
+  from.forEachNode(theirs, (node) => {
+    if (from.nodes.liveCount(node) > 0) linkNode(streams, head, streams.nodes.copyFrom(from.nodes, node));
+  });
+  const copyWords = (word: number, count: number): void =>
+    streams.arena.i32.set(from.arena.i32.subarray(theirs * 2 + word, theirs * 2 + word + count), head * 2 + word);
+  for (const word of [HeadWord.lastId, HeadWord.maxDeletedId, HeadWord.firstId]) copyWords(word, ID_WORDS);
+  copyWords(HeadWord.length, 1);
+  copyWords(HeadWord.entriesAdded, 2);
+  const writer = new RdbWriter();
+  // This type is the first to have the times at which consumers were active.
+  const rdbType = Math.max(typeFor(writer, from, theirs), RdbType.streamListpacks3);
+  writer.isForClient = true;
+  writeGroupsAndProducers(writer, from, theirs, rdbType);
+  readGroupsAndProducers(new RdbReader(writer.bytes, 0, writer.length), rdbType, streams, head);
+}
+
 // Reading.
+
+function readGroupsAndProducers(reader: RdbReader, rdbType: number, streams: Streams, head: number): void {
+  readGroups(reader, rdbType, streams, head);
+  if (rdbType >= RdbType.streamListpacks4) readProducers(reader, streams, head);
+}
 
 const nodeCheck = new NodeCheck();
 const nodeId = new StreamId();
@@ -143,15 +175,14 @@ function linkNodes(reader: RdbReader, keyspace: Keyspace, entry: number): boolea
     if (!isBehind || !nodeCheck.isSound(bytes, id, lastId)) return false;
     lastId.copy(nodeCheck.lastId);
     length += nodeCheck.liveCount;
-    linkNode(streams, head, bytes);
+    linkNode(streams, head, streams.nodes.fromBytes(id, bytes));
     compressWhileLoading(keyspace, entry);
   }
   streams.arena.i32[head * 2 + HeadWord.length] = length;
   return true;
 }
 
-function linkNode(streams: Streams, head: number, bytes: Uint8Array): void {
-  const node = streams.nodes.fromBytes(id, bytes);
+function linkNode(streams: Streams, head: number, node: number): void {
   try {
     streams.linkNode(head, node);
   } catch (error) {

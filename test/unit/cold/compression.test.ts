@@ -74,7 +74,12 @@ describe('compression', () => {
         agree(line);
       bench.check();
     }
-    expect(compressed.figure('savedBytes')).toBeGreaterThan(80_000);
+    const savedBytes = compressed.figure('savedBytes');
+    expect(savedBytes).toBeGreaterThan(80_000);
+    // A copy takes the nodes as they are.
+    agree('COPY k other');
+    expect(compressed.figure('savedBytes')).toBeGreaterThan(savedBytes + 80_000);
+    agree(reading.replace(' k ', ' other '));
     bench.checkAndFlush();
     expect([compressed.figure('savedBytes'), compressed.figure('bytes')]).toEqual([0, 0]);
   });
