@@ -6,8 +6,8 @@ import { removeEmptied } from '../log-change.ts';
 
 /** A page for each size of blocks there is, and some for tables and trees that grow. */
 const leastBytes = 5 * 2 ** 20;
-/** More than a field's record and its place among those that expire take, apart from large values. */
-const recordBytesMax = 4096;
+/** More than a field's record and its places in the table and among those that expire take, beside its text. */
+const recordBytesMax = 512;
 
 /** The live entry for reading, 0 if there is none, or wrongTypeEntry. */
 export function findHash(call: Call): number {

@@ -338,6 +338,16 @@ it('a command takes no more pages than it is allowed', () => {
   }
 });
 
+it('a write of many small fields is not taken for a large one', () => {
+  const { bench } = new EvictionRig('noeviction');
+  allowance.pages = 64;
+  try {
+    expect(bench.run(['HSET', 'h', ...Array.from({ length: 10_000 }, (_, i) => `text ${i}`)])).toBe(':5000\r\n');
+  } finally {
+    allowance.pages = -1;
+  }
+});
+
 it.each([1, 2, 3, 4, 8, 16, 32])(
   'with %i cores, the memory by the rule of sizing.md has room for maxmemory',
   (cores) => {
