@@ -71,9 +71,13 @@ export class Referee {
     const accepted = all.filter((request) => !refused.has(request));
     this.counts.refused += refused.size;
     this.counts.accepted += accepted.length;
+    const executed = replies
+      .flat()
+      .map((given, i) => ({ request: refused.has(all[i]!) ? readsBefore(all[i]!, given) : all[i]!, given }))
+      .filter(({ request }) => request.commands.length > 0);
     await this.#compare(
-      accepted,
-      replies.flat().filter((_, i) => !refused.has(all[i]!)),
+      executed.map(({ request }) => request),
+      executed.map(({ given }) => given),
     );
 
     const addedBytes = sum(accepted.map(({ growthBytes, isNoise }) => growthBytes / (isNoise ? 1 : shrinkFactor)));
@@ -208,6 +212,11 @@ export class Referee {
     this.report(rule, text);
     throw new Divergence(text);
   }
+}
+
+/** Returns what a script has executed before its first write was refused. PFCOUNT leaves its count in the value. */
+function readsBefore(refused: Request, replies: readonly Buffer[]): Request {
+  return { ...refused, commands: refused.commands.slice(0, partsOf(refused, replies)?.findIndex(isOom) ?? 0) };
 }
 
 function differingKeys(wanted: ReadonlyMap<string, Reply>, given: ReadonlyMap<string, Reply>): string[] {
