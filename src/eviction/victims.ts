@@ -10,6 +10,7 @@ import { keySlot } from '../base/crc16.ts';
 import { Setting, SlotMark } from '../channel/control.ts';
 import { allDatabases, List } from '../keyspace/candidates.ts';
 import { keyLength, keyOffset } from '../keyspace/entry.ts';
+import { noteSampled } from '../keyspace/freeable.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { mayGoCold } from '../persistence/cold-values.ts';
 import { mayShrink } from '../persistence/compress-value.ts';
@@ -211,6 +212,7 @@ export class Victims {
       const first = Math.floor(this.#fraction() * found.length);
       const foundCount = Math.min(count, found.length);
       for (let i = 0; i < foundCount; i++) this.#rank(keyspace, db, found.at((first + i) % found.length));
+      if (this.#list === List.compress && foundCount > 0) noteSampled(keyspace, found.at(first));
     }
   }
 

@@ -6,8 +6,7 @@
  *                             goal        writes wait   clients     limit
  *                                                       are closed
  *
- * The data gets a fixed part of the limit (process-budget.ts), which acts as a maxmemory (eviction/limit.ts). It gets
- * less only while the rest of the process outgrows its own part, and does not give that memory back.
+ * The data gets a part of the limit (data-room.ts), which acts as a maxmemory (eviction/limit.ts).
  * Free pages, gaps that compaction can close, and garbage cost no keys: writes wait for them instead.
  */
 import { effectBytesMin, effectLogBytes } from '../base/capacities.ts';
@@ -18,37 +17,29 @@ import { memoryReturn, processResidentBytes, residentFileBytes } from '../base/s
 import { Setting } from '../channel/control.ts';
 import { Figure } from '../channel/door-figures.ts';
 import { commandBytesMin, Pressure, type ProcessMemory } from '../channel/process-memory.ts';
-import { keepsKeys } from '../eviction/limit.ts';
 import { applyLimits } from '../eviction/limits.ts';
 import { allDatabases } from '../keyspace/candidates.ts';
 import { freeableBytesOf } from '../keyspace/freeable.ts';
 import { countedBytes } from '../keyspace/unlinked.ts';
 import { compactableBytes, tightIgnoredBytes, tightPercent } from '../shard/compaction.ts';
+import { DataRoom, heldFactor } from './data-room.ts';
 import type { ClientEviction } from './doors/client-eviction.ts';
 import { closedBytesMin } from './doors/client-limits.ts';
 import type { Host } from './host.ts';
 import {
-  dataBudgetBytes,
   dataFactor,
   reserveBytesMin,
   reserveOf,
   reserveShare,
-  snapshotBytes,
+  snapshotBytesWithin,
   threadBytes,
+  waitingShare,
 } from './process-budget.ts';
 import { hasSnapshotThread } from './threads/start-thread.ts';
 
 const mib = 2 ** 20;
-/** The shares of the reserve at which writes wait, clients are closed, and a command or a full sync fails. */
-const [waitingShare, closingShare, exhaustedShare] = [1 / 4, 1 / 2, 7 / 8];
-/** Other processes leave the data this many times its size, since eviction begins a little below a limit. */
-const heldFactor = 1.01;
-/** The same for loaded data above the budget. It is small, since each restart of a full cache adds it again. */
-const loadedFactor = 1.002;
-/** Within the budget loaded data may grow by so much, although this process takes more than the one that it is from. */
-const copyFactor = 1.06;
-/** Loaded data gets more than the budget only once at most this share of it can be compressed or go to disk. */
-const freeableShareMax = 1 / 32;
+/** The shares of the reserve at which clients are closed, and a command or a full sync fails. */
+const [closingShare, exhaustedShare] = [1 / 2, 7 / 8];
 /** Commands check the limit from half of it on, or once it is closer than this. The largest string fits. */
 const checkedBytesMin = 768 * mib;
 /** Keys are evicted for clients' buffers up to this share of the limit, and for the effect logs as much. */
@@ -60,10 +51,6 @@ const clientsShareMin = 1 / 4;
 /** No look comes later than it takes to reach the goal at this rate. */
 const bytesPerMs = 2 * mib;
 const [periodMsMin, periodMsMax] = [10, 1000];
-/** Heaps and buffers take room from the data only once they have stayed for so long. Until then writes wait. */
-const lastingMs = 1000;
-/** A fast writer cannot get from this share of the room to its end between two looks. */
-const doubtedShare = 1 / 2;
 /** The allocator returns its free pages at most this often. */
 const trimmingMs = 100;
 /** Unless writes wait, garbage is collected no more often. */
@@ -125,19 +112,12 @@ function uncountedBytesOf(containerBytes: number, fileBytes: () => number): numb
   return containerBytes < smallLimitBytes ? Math.min(fileBytes(), smallLimitBytes - containerBytes) : 0;
 }
 
-/** Returns how much data fits into so much resident memory. */
-function roomIn(bytes: number): number {
-  return Math.max(1, Math.floor(bytes / dataFactor));
-}
-
 export class ProcessLimit {
   readonly #host: ProcessLimitParts['host'];
   readonly #clients: ProcessLimitParts['clients'];
   readonly #system: typeof thisSystem;
   readonly #shared: ProcessMemory;
-  /** The room for what a load or a primary has brought, which falls with the data, and whether more may have come. */
-  #loadedBytes = 0;
-  #wasLoading = false;
+  readonly #room: DataRoom;
   #timer: NodeJS.Timeout | undefined;
   #isResting = true;
   #isStopped = false;
@@ -147,18 +127,13 @@ export class ProcessLimit {
   /** The limit less what other processes take of it, and the uptime at which that is read again. */
   #limitBytes = Infinity;
   #limitDueMs = 0;
-  /** The least that the process has taken beside the data in this period of `lastingMs`, and in the one before. */
-  #overheadBytes = Infinity;
-  #formerOverheadBytes = Infinity;
-  #periodEndMs = -Infinity;
-  /** The less of the two when the process last had no thread for snapshots. */
-  #snapshotlessBytes = 0;
+  /** The goal while the process shrinks to a lowered limit, or 0. */
+  #inheritedBytes = 0;
   /** The least memory outside the arenas since garbage was last collected. */
   #settledBytes = 0;
   /** What clients held at that collection. */
   #settledClientBytes = 0;
   #isGivingBack = false;
-  #awaitsCollection = false;
   #givenBackMs = -Infinity;
   #givingTookMs = 0;
   #trimmedMs = -Infinity;
@@ -173,6 +148,7 @@ export class ProcessLimit {
     this.#clients = clients;
     this.#system = system;
     this.#shared = host.pool.control.memory.process;
+    this.#room = new DataRoom(host, system.hasSnapshotThread);
     this.#settledBytes = this.#measure().outsideBytes;
   }
 
@@ -195,10 +171,8 @@ export class ProcessLimit {
   /** Has to be called once a second, and after a change of the directive. */
   readonly look = (): void => {
     const sizes = this.#measure();
-    const goalBytes = this.#followLimit(sizes.residentBytes);
-    this.#followLoad(sizes.dataBytes);
-    this.#followOverhead(sizes, goalBytes);
-    const roomBytes = this.#roomAfterCollection(sizes);
+    const goalBytes = this.#followGoal(sizes.residentBytes);
+    const roomBytes = this.#followRoom(sizes, goalBytes);
     if (sizes.residentBytes <= goalBytes) this.#withinGoalMs = this.#host.clock.uptimeMs();
     this.#setMarks(sizes, goalBytes, roomBytes);
     if (this.#isChecked(sizes.residentBytes)) this.#hold(sizes, goalBytes, roomBytes);
@@ -232,8 +206,20 @@ export class ProcessLimit {
     return { residentBytes, dataBytes, arenaBytes, outsideBytes, lostBytes, spareBytes };
   }
 
-  /** Returns the goal. Other processes can keep this one from growing, but never make it shrink. */
-  #followLimit(residentBytes: number): number {
+  /** Once `maxmemory-process` has been lowered, the goal follows the resident size down, so that writes go on. */
+  #followGoal(residentBytes: number): number {
+    const formerBytes = this.#limitBytes;
+    this.#followLimit(residentBytes);
+    const isLowered = this.#host.config.values['maxmemory-process'] > 0 && this.#limitBytes < formerBytes;
+    if (isLowered) this.#inheritedBytes = this.#shared.goalBytes;
+    const goalBytes = this.#limitBytes - this.#reserveBytes();
+    this.#inheritedBytes = Math.min(this.#inheritedBytes, residentBytes + this.#reserveBytes() * waitingShare);
+    if (this.#inheritedBytes <= goalBytes) this.#inheritedBytes = 0;
+    return this.#inheritedBytes || goalBytes;
+  }
+
+  /** Other processes can keep this one from growing, but never make it shrink. */
+  #followLimit(residentBytes: number): void {
     const { clock, config } = this.#host;
     const givenBytes = config.values['maxmemory-process'];
     if (givenBytes > 0) {
@@ -248,7 +234,6 @@ export class ProcessLimit {
       this.#limitBytes = Math.min(hostBytes + fileBytes, Math.max(keptBytes, leftBytes + fileBytes));
       this.#closeSockets(availableBytes + fileBytes);
     }
-    return this.#limitBytes - this.#reserveBytes();
   }
 
   /** The kernel charges the buffers of sockets to the container, so clients can fill that beside the process. */
@@ -260,48 +245,19 @@ export class ProcessLimit {
     this.#clients.closeLargest(excessOf, { leastBytes: 4 * idleClientBytes, countsSockets: true });
   }
 
-  /** A load may bring more than the budget, as from a server with other settings. Such data stays while it fits. */
-  #followLoad(dataBytes: number): void {
-    const { clock, pool } = this.#host;
-    const isLoading = keepsKeys({ control: pool.control, keyspaces: pool.keyspaces, clock });
-    const mayRise = (isLoading || this.#wasLoading) && freeableBytesOf(pool.keyspaces) < dataBytes * freeableShareMax;
-    this.#wasLoading = isLoading;
-    this.#loadedBytes = Math.min(mayRise ? Infinity : this.#loadedBytes, Math.ceil(dataBytes * loadedFactor));
-  }
-
-  /**
-   * Returns the room as if the growth since the last collection were garbage, if that makes much of a difference.
-   * Before the data needs that difference, writes wait for a collection that tells.
-   */
-  #roomAfterCollection(sizes: Sizes): number {
-    const lastingBytes = this.#lastingBytes();
-    const toleratedBytes = this.#reserveBytes() * waitingShare;
-    const sureBytes = this.#roomBeside(sizes, lastingBytes);
-    const hopedBytes = this.#roomBeside(sizes, Math.min(lastingBytes, this.#settledBytes + sizes.lostBytes));
-    const isInDoubt = hopedBytes > sureBytes + toleratedBytes && sizes.dataBytes > sureBytes * doubtedShare;
-    this.#awaitsCollection = isInDoubt && sizes.dataBytes > sureBytes - toleratedBytes;
-    return isInDoubt ? hopedBytes : sureBytes;
-  }
-
-  /** Only the server's own limit lowers the room below the data. Other processes just keep the data from growing. */
-  #roomBeside(sizes: Sizes, overheadBytes: number): number {
-    const { values } = this.#host.config;
+  /** Clients above their share do not count while they can still be closed in time. */
+  #followRoom({ residentBytes, dataBytes, outsideBytes, lostBytes }: Sizes, goalBytes: number): number {
+    const beyondShareBytes = this.#clientBytes() - this.#limitBytes * buffersShare;
+    const ignoredBytes = residentBytes > goalBytes ? 0 : Math.max(0, Math.min(beyondShareBytes, outsideBytes));
     const hostBytes = processLimitBytes(0);
-    const ownBytes = values['maxmemory-process'] || hostBytes + uncountedBytesOf(hostBytes, () => usualFileBytes);
-    const budgetBytes = dataBudgetBytes(Math.min(ownBytes, this.#limitBytes), values);
-    const heldBytes = Math.min(
-      this.#shared.roomBytes[0]! || Infinity,
-      Math.ceil(sizes.dataBytes * heldFactor),
-      dataBudgetBytes(ownBytes, values),
-    );
-    // The data grows only while a snapshot fits below the goal. What is there may use the reserve until writes wait.
-    const waitingBytes = ownBytes - reserveOf(ownBytes) * (1 - waitingShare);
-    const loadedBytes = Math.max(this.#loadedBytes, Math.min(budgetBytes, this.#loadedBytes * copyFactor));
-    const savingBytes = Math.max(overheadBytes, Math.min(overheadBytes, this.#snapshotlessBytes) + snapshotBytes);
-    return Math.max(
-      Math.min(budgetBytes, roomIn(this.#limitBytes - this.#reserveBytes() - savingBytes)),
-      Math.min(Math.max(heldBytes, Math.floor(loadedBytes)), roomIn(waitingBytes - overheadBytes)),
-    );
+    const givenBytes = this.#host.config.values['maxmemory-process'];
+    return this.#room.follow({
+      dataBytes,
+      overheadBytes: outsideBytes - ignoredBytes + lostBytes,
+      collectedBytes: this.#settledBytes + lostBytes,
+      limitBytes: this.#limitBytes,
+      ownLimitBytes: givenBytes || hostBytes + uncountedBytesOf(hostBytes, () => usualFileBytes),
+    });
   }
 
   #setMarks({ dataBytes, arenaBytes, outsideBytes, lostBytes }: Sizes, goalBytes: number, roomBytes: number): void {
@@ -311,6 +267,7 @@ export class ProcessLimit {
     this.#settledBytes = Math.min(this.#settledBytes, outsideBytes);
     const ownBytes = arenaBytes + this.#settledBytes - this.#settledClientBytes;
     const criticalBytes = goalBytes + reserveBytes * closingShare;
+    const snapshotBytes = snapshotBytesWithin(this.#limitBytes, this.#host.pool.keyspaces.length);
     const spareThreadsBeside = (bytes: number): number =>
       Math.max(
         0,
@@ -369,10 +326,10 @@ export class ProcessLimit {
     // Writes no longer go on while an excess is evicted.
     if (isAcute) control.memory.stateOf(allDatabases).inheritedBytes[0] = 0;
     shared.pressure = this.#pressureOf(sizes, goalBytes);
-    if (residentBytes <= goalBytes && roomBytes > dataBytes + reserveBytes / 4 && !this.#awaitsCollection) return;
+    if (residentBytes <= goalBytes && roomBytes > dataBytes + reserveBytes / 4 && !this.#room.awaitsCollection) return;
     if (residentBytes > goalBytes) this.#closeClients(sizes, goalBytes);
     this.#giveBack(sizes, isAcute);
-    if (shared.roomBytes[0]! <= Math.ceil(dataBytes * heldFactor)) this.#warn(sizes);
+    if (shared.roomBytes[0]! <= Math.ceil(dataBytes * heldFactor) && !this.#mayCompress()) this.#warn(sizes);
   }
 
   #pressureOf({ residentBytes, outsideBytes, lostBytes, spareBytes }: Sizes, goalBytes: number): Pressure {
@@ -382,29 +339,11 @@ export class ProcessLimit {
       if (usedShare - spareBytes / this.#reserveBytes() > exhaustedShare) return Pressure.exhausted;
       if (usedShare > closingShare) return Pressure.waiting;
     }
-    const passingShare = (outsideBytes + lostBytes - this.#lastingBytes()) / this.#reserveBytes();
+    const passingShare = (outsideBytes + lostBytes - this.#room.lastingBytes) / this.#reserveBytes();
     const mayGain = usedShare - passingShare <= waitingShare || spareBytes > tightIgnoredBytes;
-    if ((usedShare > waitingShare && mayGain) || this.#awaitsCollection) return Pressure.waiting;
-    if (usedShare > 0) return Pressure.short;
+    if ((usedShare > waitingShare && mayGain) || this.#room.awaitsCollection) return Pressure.waiting;
+    if (usedShare > 0 || this.#inheritedBytes > 0) return Pressure.short;
     return usedShare > -2 ? Pressure.near : Pressure.none;
-  }
-
-  /** Clients above their share do not count while they can still be closed in time. */
-  #followOverhead({ residentBytes, outsideBytes, lostBytes }: Sizes, goalBytes: number): void {
-    const nowMs = this.#host.clock.uptimeMs();
-    if (nowMs >= this.#periodEndMs) {
-      this.#periodEndMs = nowMs + lastingMs;
-      this.#formerOverheadBytes = this.#overheadBytes;
-      this.#overheadBytes = Infinity;
-    }
-    const beyondShareBytes = this.#clientBytes() - this.#limitBytes * buffersShare;
-    const ignoredBytes = residentBytes > goalBytes ? 0 : Math.max(0, Math.min(beyondShareBytes, outsideBytes));
-    this.#overheadBytes = Math.min(this.#overheadBytes, outsideBytes - ignoredBytes + lostBytes);
-    if (!this.#system.hasSnapshotThread()) this.#snapshotlessBytes = this.#lastingBytes();
-  }
-
-  #lastingBytes(): number {
-    return Math.min(this.#overheadBytes, this.#formerOverheadBytes);
   }
 
   #setRoom(roomBytes: number, dataBytes: number): void {
@@ -449,7 +388,7 @@ export class ProcessLimit {
     const hasGrown = outsideBytes > this.#settledBytes + this.#reserveBytes() / 4;
     const pauseMs = isAcute ? Math.min(givingBackMs, givingBackPauseFactor * this.#givingTookMs) : givingBackMs;
     const isDue = hasGrown && (nowMs >= this.#givenBackMs + pauseMs || residentBytes > this.#shared.criticalBytes);
-    if (this.#isGivingBack || !(isDue || this.#awaitsCollection || closedBytes > 0)) return;
+    if (this.#isGivingBack || !(isDue || this.#room.awaitsCollection || closedBytes > 0)) return;
     this.#isGivingBack = true;
     void threads.giveBack().finally(() => {
       this.#isGivingBack = false;
@@ -458,8 +397,13 @@ export class ProcessLimit {
       this.#closedBytes -= closedBytes;
       this.#settledBytes = this.#measure().outsideBytes;
       this.#settledClientBytes = this.#clientBytes();
-      if (this.#awaitsCollection && !this.#isStopped) this.look();
+      if (this.#room.awaitsCollection && !this.#isStopped) this.look();
     });
+  }
+
+  #mayCompress(): boolean {
+    const { keyspaces } = this.#host.pool;
+    return freeableBytesOf(keyspaces) > this.#reserveBytes() * waitingShare;
   }
 
   #warn({ residentBytes, dataBytes }: Sizes): void {

@@ -42,7 +42,6 @@ export async function serve(commandLine: RunCommandLine): Promise<void> {
   sizeFilePool(shards, config.values['cluster-enabled'] || config.values.group.length > 0);
   enterDirectory(dir);
   config.onChange(['dir'], (values) => enterDirectory(values.dir));
-  const fitThreads = (values: ConfigValues): void => fitThreadsToLimit(processLimitBytes(values['maxmemory-process']));
   fitThreads(config.values);
   config.onChange(['maxmemory-process'], fitThreads);
   const wanted = keepsAllWorkers(config.values) ? shards : 1;
@@ -52,6 +51,10 @@ export async function serve(commandLine: RunCommandLine): Promise<void> {
   void Promise.allSettled(threads);
   const { runNode } = await import('./run-node.ts');
   await runNode(config, [...warnings, ...reductions, ...addressSpaceWarnings(config.values)], threads);
+}
+
+function fitThreads(values: ConfigValues): void {
+  fitThreadsToLimit(processLimitBytes(values['maxmemory-process']));
 }
 
 /** Whether this is a witness, or a test's server that leaves its only shard alone at first: nothing is loaded or logged, and no primary sends anything. */

@@ -5,7 +5,6 @@
  */
 import { dirname, join } from 'node:path';
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
-import { overflowLogBytesMin, overflowLogsBytes, snapshotLogBytes } from '../../base/capacities.ts';
 import { SLOT_COUNT } from '../../base/crc16.ts';
 import { processLimitBytes } from '../../base/host-limits.ts';
 import { noteDroppedRings, shrinkRing } from '../../base/system-memory.ts';
@@ -19,6 +18,7 @@ import type { SnapshotResult, SnapshotTask } from '../../persistence/snapshot/sn
 import type { ShardOrder } from '../../shard/shard-orders.ts';
 import { settingsFact } from '../../persistence/rdb/saved-settings.ts';
 import type { Host } from '../host.ts';
+import { snapshotLogsWithin } from '../process-budget.ts';
 import { SnapshotThreads } from '../threads/snapshot-threads.ts';
 
 /** What is needed of the node to take snapshots. */
@@ -147,11 +147,9 @@ export class Snapshots {
       if (isLeftOut) endWalk(log);
       return log;
     });
-    const overflowBytes = overflowLogBytesWithin(
-      processLimitBytes(config.values['maxmemory-process']),
-      pool.links.length,
-    );
-    const [logs, overflows] = [createLogs(snapshotLogBytes), createLogs(overflowBytes)];
+    const limitBytes = processLimitBytes(config.values['maxmemory-process']);
+    const { logBytes, overflowBytes } = snapshotLogsWithin(limitBytes, pool.links.length);
+    const [logs, overflows] = [createLogs(logBytes), createLogs(overflowBytes)];
     overflows.forEach(endWalk);
     const overflowLogs = overflows.map((log) => log.handle);
     const handle = { ...this.#handle(options, logs, reader), overflowLogs };
@@ -333,11 +331,4 @@ export class SnapshotStream implements AsyncIterable<Buffer> {
       this.cancel();
     }
   }
-}
-
-/** Returns the size of each shard's second log. One command can fill them all, so they take a 64th of the limit. */
-function overflowLogBytesWithin(limitBytes: number, shardCount: number): number {
-  const wantedBytes = Math.max(overflowLogBytesMin, overflowLogsBytes / shardCount);
-  const fittingBytes = Math.max(snapshotLogBytes, limitBytes / 64 / shardCount);
-  return 2 ** Math.floor(Math.log2(Math.min(wantedBytes, fittingBytes)));
 }

@@ -84,3 +84,19 @@ test('the figure ends at 2', async () => {
   await client.call('CONFIG', 'SET', 'maxmemory', limitBytes / 16);
   expect(await figure('maxmemory_fullness')).toBe(2);
 });
+
+test('newer values that look random count as full before they have been tried', async () => {
+  const own = await startTessera({ shards: 1, config: { maxmemory: String(8 * limitBytes) } });
+  const writer = await connect(own);
+  const text = '{"warehouse":"north","ok":true}'.repeat(250);
+  const write = (name: string, valueOf: () => string | Buffer) =>
+    writer.pipelineRaw(Array.from({ length: 1900 }, (_, i) => ['SET', `${name}:${i}`, valueOf()]));
+  await write('text', () => text);
+  // Idle times count in seconds.
+  await until('the text is older', async () => Number(await writer.call('OBJECT', 'IDLETIME', 'text:1899')) > 0);
+  await write('noise', () => randomBytes(text.length));
+  const fields = async () => fieldsOf(String(await writer.call('INFO')));
+  await until('values are compressed', async () => Number((await fields()).get('used_memory')) < 7 * limitBytes);
+  expect(Number((await fields()).get('maxmemory_fullness'))).toBeGreaterThan(0.3);
+  await own.stop();
+});

@@ -16,7 +16,7 @@ async function start(config: Record<string, string> = {}, dir?: string): Promise
   const limit = { 'maxmemory-process': String(limitBytes), 'io-threads': '1' };
   const server = await startTessera({
     asOperatorsDo: true,
-    shards: 2,
+    shards: Number(config['shards'] ?? 2),
     ...(dir && { dir }),
     config: { ...limit, ...config },
   });
@@ -77,12 +77,20 @@ describe.runIf(memoryReturn() !== undefined)('within its limit', () => {
     expect(peakBytesOf(server)).toBeLessThan(limitBytes);
   });
 
+  test('a snapshot of large compressed values in many shards fits beside a full server', async () => {
+    const [server, client] = await start({ shards: '16' });
+    await client.call('SET', 'text', '{"status":"shipped"}'.repeat(150_000));
+    for (let i = 0; i < 60; i++) await client.call('COPY', 'text', i);
+    expect(await fill(client, 200_000, limitBytes / 2)).toBeGreaterThan(0);
+    expect(await client.call('SAVE')).toBe('OK');
+    expect(peakBytesOf(server)).toBeLessThan(limitBytes);
+  });
+
   test('a nearly full server takes writes after a restart, and its promoted replica evicts nothing', async () => {
     const [server, client] = await start({ 'repl-diskless-sync-delay': '0' });
-    const roomBytes = await figure(client, 'maxmemory_effective');
     await client.call('SET', 'noise', randomBytes(50_000));
     let count = 1;
-    while ((await figure(client, 'used_memory')) < 0.97 * roomBytes) {
+    while ((await figure(client, 'used_memory')) < 0.97 * (await figure(client, 'maxmemory_effective'))) {
       await client.pipeline(Array.from({ length: 20 }, () => ['COPY', 'noise', count++]));
     }
     const [, replica] = await start({ 'maxmemory-policy': 'allkeys-lru' });
@@ -95,7 +103,7 @@ describe.runIf(memoryReturn() !== undefined)('within its limit', () => {
     await until('it has loaded', async () => (await figure(restarted, 'loading')) === 0);
     for (const copy of [replica, restarted]) {
       expect(await copy.pipeline([['SET', 'new', 1], ['DBSIZE']])).toEqual(['OK', count + 1]);
-      expect(await figure(copy, 'maxmemory_effective')).toBe(roomBytes);
+      expect(await figure(copy, 'maxmemory_effective')).toBeGreaterThan(await figure(copy, 'used_memory'));
     }
   });
 
@@ -182,13 +190,14 @@ describe.runIf(memoryReturn() !== undefined)('within its limit', () => {
     expect(Math.max(peakBytesOf(source), peakBytesOf(target))).toBeLessThan(limitBytes);
   });
 
+  const logging = { appendonly: 'yes' };
   const fillers: Record<string, (i: number) => Word[]> = {
     string: (i) => ['SETRANGE', 'k', i * MB, randomBytes(MB)],
     list: () => ['RPUSH', 'k', ...Array.from({ length: 1000 }, () => randomBytes(1000))],
   };
 
   test.for(Object.keys(fillers))('MIGRATE moves a %s that fills the room, and the AOF has it', async (type) => {
-    const [[, client], [target, receiver]] = await Promise.all([start(), start({ appendonly: 'yes' })]);
+    const [[, client], [target, receiver]] = await Promise.all([start(logging), start(logging)]);
     const count = Math.floor((0.9 * (await figure(client, 'maxmemory_effective'))) / MB);
     for (let i = count - 1; i >= 0; i--) await client.call(...fillers[type]!(i));
     const digest = await client.call('DEBUG', 'DIGEST');

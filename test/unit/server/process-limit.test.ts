@@ -39,9 +39,10 @@ function open(policy: string, limitMb: number) {
   const collections: (() => void)[] = [];
   const giveBack = () => ({ finally: (onEnd: () => void) => (world.givings += collections.push(onEnd)) });
   const endCollection = (): void => collections.pop()?.();
+  const values = { ...defaultValues(), shards: 2, 'io-threads': 1, 'maxmemory-process': limitMb * mib };
   const host = {
     clock: { now: () => world.nowMs, uptimeMs: () => world.nowMs },
-    config: { values: { ...defaultValues(), shards: 2, 'io-threads': 1, 'maxmemory-process': limitMb * mib } },
+    config: { values },
     logger: { warning: (text: string) => warnings.push(text) },
     pool: { control, keyspaces },
     threads: { giveBack },
@@ -70,7 +71,7 @@ function open(policy: string, limitMb: number) {
   };
   rig.limitBytes = 0;
   look();
-  return { rig, world, control, residentBytes, look, write, endCollection, warnings };
+  return { rig, world, control, values, residentBytes, look, write, endCollection, warnings };
 }
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }));
@@ -145,6 +146,17 @@ describe('the limit of the process', () => {
     world.outsideBytes = leftMb * mib;
     endCollection();
     expect([rig.limit.delaysWrites(), write(5) === 5]).toEqual([false, hasRoom]);
+  });
+
+  it('lets writes go on while the process shrinks to a lowered limit', () => {
+    const { rig, control, values, residentBytes, look, write } = open('allkeys-lru', 400);
+    write(120);
+    values['maxmemory-process'] = 200 * mib;
+    look();
+    expect([control.memory.process.pressure, rig.limit.awaitsProcess()]).toEqual([Pressure.short, false]);
+    expect(control.memory.process.ceilingBytes).toBeGreaterThan(residentBytes());
+    rig.settle();
+    expect(rig.usedBytes).toBeLessThan(70 * mib);
   });
 
   it('collects garbage again at once when half of the reserve is used', () => {
