@@ -10,8 +10,8 @@ import { keySlot } from '../base/crc16.ts';
 import { Setting, SlotMark } from '../channel/control.ts';
 import { allDatabases, List } from '../keyspace/candidates.ts';
 import { keyLength, keyOffset } from '../keyspace/entry.ts';
-import { noteSampled } from '../keyspace/freeable.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
+import { isRandomString } from '../keyspace/looks-random.ts';
 import { mayGoCold } from '../persistence/cold-values.ts';
 import { mayShrink } from '../persistence/compress-value.ts';
 import { AddressList } from '../structures/address-list.ts';
@@ -118,7 +118,7 @@ export class Victims {
       if (!keyspace.candidates.has(db, this.slot, this.#list, chosen.hashes[at]!, entry)) continue;
       // The table compares only a part of the hash, so another key may have the address by now.
       if (slotOf(keyspace, entry) !== this.slot || !this.#isFit(keyspace, db, this.slot, entry)) continue;
-      if (this.#ranking.of(keyspace, db, entry) <= chosen.ranks[at]!) return entry;
+      if (this.#rankOf(keyspace, db, entry) <= chosen.ranks[at]!) return entry;
     }
     return 0;
   }
@@ -212,7 +212,6 @@ export class Victims {
       const first = Math.floor(this.#fraction() * found.length);
       const foundCount = Math.min(count, found.length);
       for (let i = 0; i < foundCount; i++) this.#rank(keyspace, db, found.at((first + i) % found.length));
-      if (this.#list === List.compress && foundCount > 0) noteSampled(keyspace, found.at(first));
     }
   }
 
@@ -222,11 +221,17 @@ export class Victims {
     if (!this.#isFit(keyspace, db, slot, entry)) return;
     const isLeaving = this.#list === List.evict && this.#parts.control.slotMarks[slot] === SlotMark.leaving;
     const at = sampled.length++;
-    sampled.ranks[at] = this.#ranking.of(keyspace, db, entry) + (isLeaving ? leavingRank : 0) + this.#fraction() / 2;
+    sampled.ranks[at] = this.#rankOf(keyspace, db, entry) + (isLeaving ? leavingRank : 0) + this.#fraction() / 2;
     sampled.databases[at] = db;
     sampled.slots[at] = slot;
     sampled.entries[at] = entry;
     sampled.hashes[at] = keyspace.hashOfEntry(entry);
+  }
+
+  /** Strings that look random leave the list for compression first, so that the fullness does not count on them. */
+  #rankOf(keyspace: Keyspace, db: number, entry: number): number {
+    const isRandom = this.#list === List.compress && isRandomString(keyspace.arena, entry);
+    return isRandom ? -leavingRank : this.#ranking.of(keyspace, db, entry);
   }
 
   /** An unfit candidate leaves its list, so that no sample meets it again. */

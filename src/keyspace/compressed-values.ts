@@ -22,16 +22,8 @@ const Word = {
   hugeCount: rootWord('compressedHugeCount'),
 } as const;
 /** Float64 values in the arena's root words. */
-const Figure = {
-  bytes: 0,
-  savedBytes: 1,
-  compressions: 2,
-  failures: 3,
-  decompressions: 4,
-  /** Decaying sums over the candidates that were sampled last, and over those among them that look random. */
-  sampledBytes: 5,
-  sampledRandomBytes: 6,
-} as const;
+/** `randomFailures` are those among the failures that were strings which look random. */
+const Figure = { bytes: 0, savedBytes: 1, compressions: 2, failures: 3, decompressions: 4, randomFailures: 5 } as const;
 const figureCount = Object.keys(Figure).length;
 const figuresWord = rootWord('compressedFigures', 2 * figureCount);
 

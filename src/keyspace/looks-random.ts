@@ -1,6 +1,8 @@
 /** Tells at a glance the values that their client has compressed or encrypted, which are not worth a try. */
+import type { Arena } from '../memory/arena.ts';
+import { typeOf, valueLength, valueOffset, ValueType } from './entry.ts';
 
-export const probedBytesMax = 96;
+const probedBytesMax = 96;
 /** Random bytes have about so many different ones, less four standard deviations. Text has far fewer. */
 const distinctMin = Uint8Array.from(
   { length: probedBytesMax + 1 },
@@ -10,6 +12,17 @@ const distinctMin = Uint8Array.from(
 /** Has for each byte the number of the last probe that has seen it. */
 const seen = new Int32Array(256);
 let probe = 0;
+
+/** Looks at the middle of a value, since a header may come first. */
+export function middleLooksRandom(bytes: Uint8Array, offset: number, length: number): boolean {
+  const middle = Math.max(0, length - probedBytesMax) >> 1;
+  return looksRandom(bytes, offset + middle, length - middle);
+}
+
+export function isRandomString(arena: Arena, entry: number): boolean {
+  if (typeOf(arena, entry) !== ValueType.string) return false;
+  return middleLooksRandom(arena.u8, valueOffset(arena, entry), valueLength(arena, entry));
+}
 
 /** Looks at the first bytes of a range. */
 export function looksRandom(bytes: Uint8Array, offset: number, length: number): boolean {

@@ -13,7 +13,7 @@ import {
 } from '../keyspace/entry.ts';
 import { flatten, isFlat } from '../keyspace/flat-form.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
-import { looksRandom, probedBytesMax } from '../keyspace/looks-random.ts';
+import { isRandomString, middleLooksRandom } from '../keyspace/looks-random.ts';
 import { rewriteEntry } from '../keyspace/rewrite-entry.ts';
 import { ArenaFullError } from '../memory/arena.ts';
 import { prefixLength } from '../structures/key-prefixes.ts';
@@ -75,15 +75,15 @@ export function compressValue(
   mode: CompressionMode,
 ): number {
   const plain = (value.plain = isFlat(keyspace, entry) ? flatten(keyspace, entry) : coldRecordOf(keyspace, entry));
-  const middle = Math.max(0, plain.length - probedBytesMax) >> 1;
-  const isHopeless =
-    failuresInRow >= failuresMax && mode.isForced !== true && looksRandom(plain, middle, plain.length - middle);
+  const isHopeless = failuresInRow >= failuresMax && mode.isForced !== true && middleLooksRandom(plain, 0, plain.length);
   const fresh = isHopeless ? 0 : unnoticed(db, () => replace(keyspace, db, slot, entry, mode));
   value.plain = nothing;
   failuresInRow = fresh === 0 ? failuresInRow + 1 : 0;
   keyspace.compressed.addTo(fresh === 0 ? 'failures' : 'compressions', 1);
-  if (fresh === 0) keyspace.candidates.reject(db, List.compress, entry);
-  return fresh;
+  if (fresh !== 0) return fresh;
+  keyspace.compressed.addTo('randomFailures', Number(isRandomString(keyspace.arena, entry)));
+  keyspace.candidates.reject(db, List.compress, entry);
+  return 0;
 }
 
 /** Whether a value, or some of its nodes, is worth a try. */
