@@ -146,7 +146,8 @@ export class Executor {
     if ((extras & Extra.waits) !== 0) this.#parts.waiters.serve();
     // These come last, so that a client which tracks the keys that it has read learns of their expiry or eviction.
     if (growth.isDue) this.#payDebts();
-    if (!this.#isLimited || this.isMidTransaction || this.#parts.handover.suspended !== undefined) return;
+    if (!this.#isLimited || this.#parts.handover.suspended !== undefined) return;
+    if (this.isMidTransaction) return this.#parts.memory.afterInnerCommand(call);
     this.#parts.memory.makeAllCold(this.#shard.keyspaces[this.#shard.index]!);
     this.#parts.memory.afterCommand(call, id, db, reservedBytes);
   }

@@ -151,6 +151,19 @@ test.each(['noeviction', 'allkeys-lru'])('MSETs do not outrun compression under 
   expect(Math.max(...usedBytes)).toBeLessThan(memory * 1.2);
 }, testMs);
 
+test('a replica compresses during a transaction of its primary', async () => {
+  const config = { appendonly: 'no', save: '', maxmemory: String(memory) };
+  const copy = await connect(await startTessera({ shards: 1, config }));
+  await client.call('CONFIG', 'SET', 'repl-diskless-sync-delay', 0);
+  await copy.call('REPLICAOF', '127.0.0.1', server.address.port);
+  await until('the replica has synced', async () => String(await copy.call('ROLE')).includes('connected'), patienceMs);
+  const sets = Array.from({ length: keyCount }, (_, i) => ['SET', i, values[i % values.length]!]);
+  await client.pipelineRaw([['MULTI'], ...sets, ['EXEC'], ['WAIT', 1, 0]]);
+  await expectAll(keyCount, copy);
+  expect(await figure('used_memory_peak', copy)).toBeLessThan(memory * 1.4);
+  await copy.call('REPLICAOF', 'NO', 'ONE');
+}, testMs);
+
 test.runIf(isLong)('check foresees the compressed size, and data that only just fits so survives a full sync and a restart', async () => {
   await fill(keyCount);
   await pass(client, 300_000);
