@@ -75,7 +75,8 @@ export function compressValue(
   mode: CompressionMode,
 ): number {
   const plain = (value.plain = isFlat(keyspace, entry) ? flatten(keyspace, entry) : coldRecordOf(keyspace, entry));
-  const isHopeless = failuresInRow >= failuresMax && mode.isForced !== true && middleLooksRandom(plain, 0, plain.length);
+  const isHopeless =
+    failuresInRow >= failuresMax && mode.isForced !== true && middleLooksRandom(plain, 0, plain.length);
   const fresh = isHopeless ? 0 : unnoticed(db, () => replace(keyspace, db, slot, entry, mode));
   value.plain = nothing;
   failuresInRow = fresh === 0 ? failuresInRow + 1 : 0;

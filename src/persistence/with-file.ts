@@ -1,4 +1,5 @@
 /** Work on a file that is open only meanwhile. */
+import { noteShortLived } from '../base/young-garbage.ts';
 import type { Files, OpenMode } from './files.ts';
 
 export const chunkBytes = 1 << 20;
@@ -18,7 +19,9 @@ export function* chunksOf(files: Files, path: string, start: number, end = Infin
   const file = files.open(path, 'read');
   try {
     const endOffset = Math.min(end, files.sizeBytes(file));
-    const buffer = Buffer.allocUnsafe(Math.max(0, Math.min(chunkBytes, endOffset - start)));
+    const bufferBytes = Math.max(0, Math.min(chunkBytes, endOffset - start));
+    noteShortLived(bufferBytes);
+    const buffer = Buffer.allocUnsafe(bufferBytes);
     for (let offset = start; offset < endOffset;) {
       const count = files.read(file, buffer, 0, Math.min(buffer.length, endOffset - offset), offset);
       if (count === 0) return;

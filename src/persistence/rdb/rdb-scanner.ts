@@ -2,6 +2,7 @@
  * Finds where the elements of an RDB file (described in rdb-writer.ts) end while the file is read chunk by chunk, and says why a
  * file cannot be loaded.
  */
+import { noteShortLived } from '../../base/young-garbage.ts';
 import { endOfFile, type FileWindow } from '../file-window.ts';
 import { DamageError, PersistenceError } from '../persistence-error.ts';
 import { BadFormatError } from './bad-format.ts';
@@ -64,6 +65,7 @@ export class RdbScanner implements ShapeSource {
   /** A copy of the bytes that have been passed since the file offset `from`, with room before and behind them. */
   copyFrom(from: number, roomBefore: number, roomBehind: number): Buffer {
     const { window } = this;
+    noteShortLived(window.offset - from);
     const copied = Buffer.allocUnsafe(roomBefore + window.offset - from + roomBehind);
     window.copyPassed(from, copied, roomBefore);
     return copied;
