@@ -69,10 +69,11 @@ export MALLOC_MMAP_THRESHOLD_="${MALLOC_MMAP_THRESHOLD_:-2097152}" MALLOC_TRIM_T
 # Functions that have not run for a while keep their code, which the next snapshot or failover needs at once.
 # A thread frees the garbage of its start and of bursts itself, for which it needs gc().
 # And fewer threads for V8's own work than there are processors (0 means one less): Node's default of four can take all of them
-# from the threads that execute commands. They compile a function for good only after 25,000 calls: before, much of it would
-# soon be compiled again, since long scripts come to new paths for a while, or never pay for its compilation.
-# V8 keeps adding offsets as 32-bit integers: its feedback for sums of up to 53 bits costs several instructions each.
-# Most loops of the request path run once or twice, so peeling and unrolling would only slow the compiler by half.
+# from the threads that execute commands. They compile a function for good only after ten thousand calls: before, much of it would
+# soon be compiled again, since long scripts come to new paths for a while.
+# The request path is many small functions, so V8 may inline more than it would. It keeps adding their offsets as 32-bit
+# integers: its feedback for sums of up to 53 bits costs several instructions each. Most loops there run once or twice,
+# so peeling and unrolling them would only make the compiler take half as long again.
 # V8 takes a thread that allocates nothing for idle, and would collect its heap several times over
 # (base/large-garbage.ts asks for a collection when one is worth it).
 # V8 records a function's types from its first call on, so that a path which the rehearsal takes once is known when
