@@ -2,8 +2,10 @@
  * Keeps a shard that loads files within the memory limits. Its worker does no background work meanwhile, also for its
  * other shards. So the load itself compresses, compacts and returns pages, in each shard that it can lock.
  */
+import { trimAllocator } from '../base/large-garbage.ts';
+import { shrinkHeap } from '../base/thread-start.ts';
 import { scavenge } from '../base/young-garbage.ts';
-import { Pressure } from '../channel/process-memory.ts';
+import { Pressure, type ProcessMemory } from '../channel/process-memory.ts';
 import type { Call } from '../commands/call/call.ts';
 import type { RoomMaker } from '../eviction/room-maker.ts';
 import type { Relief } from '../keyspace/disposable-request.ts';
@@ -15,13 +17,17 @@ import { allowance } from '../memory/growth.ts';
 const [pauseMs, bytesPerPause] = [1, 2 ** 20];
 /** While the process is short of memory, a load gives memory back each time that it has added so much. */
 const bytesPerReturn = 2 ** 20;
+/** In the reserve it also collects all garbage, which takes tens of milliseconds, each time that it has added this. */
+const bytesPerCollection = 8 * 2 ** 20;
 const neverWoken = new Int32Array(new SharedArrayBuffer(4));
 
 export class LoadRelief implements Relief {
   readonly #keyspace: Keyspace;
   readonly #call: Call;
   readonly #room: RoomMaker;
+  /** What the load has added since it last gave memory back, and between its last collection and then. */
   #addedBytes = 0;
+  #uncollectedBytes = 0;
 
   constructor(keyspace: Keyspace, call: Call, room: RoomMaker) {
     this.#keyspace = keyspace;
@@ -63,11 +69,21 @@ export class LoadRelief implements Relief {
       Atomics.wait(neverWoken, 0, 0, pauseMs);
     }
     this.#addedBytes += bytes;
-    if (this.#addedBytes > bytesPerReturn && (process.pressure >= Pressure.short || !process.fits(bytes))) {
-      this.#addedBytes = 0;
-      scavenge();
-      this.#room.giveBack(call);
-    }
+    if (this.#addedBytes > bytesPerReturn) this.#giveBack(process, bytes);
     this.#keyspace.arena.open(open);
   };
+
+  /** It asks the system for the resident size, since a load can use up the reserve between two looks at the limit. */
+  #giveBack(process: ProcessMemory, neededBytes: number): void {
+    this.#uncollectedBytes += this.#addedBytes;
+    this.#addedBytes = 0;
+    const isInReserve = process.exceeds('goalBytes');
+    if (!isInReserve && process.pressure < Pressure.short && process.fits(neededBytes)) return;
+    scavenge();
+    this.#room.giveBack(this.#call);
+    if (!isInReserve || this.#uncollectedBytes < bytesPerCollection) return;
+    this.#uncollectedBytes = 0;
+    shrinkHeap();
+    trimAllocator();
+  }
 }
