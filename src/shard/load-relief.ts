@@ -5,7 +5,7 @@
 import { trimAllocator } from '../base/large-garbage.ts';
 import { shrinkHeap } from '../base/thread-start.ts';
 import { scavenge } from '../base/young-garbage.ts';
-import { Pressure, type ProcessMemory } from '../channel/process-memory.ts';
+import { Pressure } from '../channel/process-memory.ts';
 import type { Call } from '../commands/call/call.ts';
 import type { RoomMaker } from '../eviction/room-maker.ts';
 import type { Relief } from '../keyspace/disposable-request.ts';
@@ -17,17 +17,20 @@ import { allowance } from '../memory/growth.ts';
 const [pauseMs, bytesPerPause] = [1, 2 ** 20];
 /** While the process is short of memory, a load gives memory back each time that it has added so much. */
 const bytesPerReturn = 2 ** 20;
-/** In the reserve it also collects all garbage, which takes tens of milliseconds, each time that it has added this. */
+/** In the reserve it collects all garbage, which takes tens of milliseconds, when the process has grown by so much. */
 const bytesPerCollection = 8 * 2 ** 20;
+/** Effects that add nothing leave garbage too. While memory is short, a load looks at it after so many. */
+const effectsPerLook = 16;
 const neverWoken = new Int32Array(new SharedArrayBuffer(4));
 
 export class LoadRelief implements Relief {
   readonly #keyspace: Keyspace;
   readonly #call: Call;
   readonly #room: RoomMaker;
-  /** What the load has added since it last gave memory back, and between its last collection and then. */
   #addedBytes = 0;
-  #uncollectedBytes = 0;
+  #shortEffectCount = 0;
+  /** The most that the process had left since the last collection. */
+  #leftBytesMax = -Infinity;
 
   constructor(keyspace: Keyspace, call: Call, room: RoomMaker) {
     this.#keyspace = keyspace;
@@ -38,6 +41,8 @@ export class LoadRelief implements Relief {
   /** Has to be called after each key or effect. */
   afterEach(): void {
     const { arena, unlinked } = this.#keyspace;
+    const isShort = this.#call.control.memory.process.pressure >= Pressure.short;
+    if (isShort && ++this.#shortEffectCount % effectsPerLook === 0) this.#collectInReserve();
     if (!arena.hasOutgrown) return;
     unlinked.freeForGrowth();
     this.#addedBytes += arena.grownBytes;
@@ -69,21 +74,26 @@ export class LoadRelief implements Relief {
       Atomics.wait(neverWoken, 0, 0, pauseMs);
     }
     this.#addedBytes += bytes;
-    if (this.#addedBytes > bytesPerReturn) this.#giveBack(process, bytes);
+    if (this.#addedBytes > bytesPerReturn) {
+      this.#addedBytes = 0;
+      if (process.pressure >= Pressure.short || !process.fits(bytes)) {
+        scavenge();
+        this.#room.giveBack(call);
+      }
+      this.#collectInReserve();
+    }
     this.#keyspace.arena.open(open);
   };
 
   /** It asks the system for the resident size, since a load can use up the reserve between two looks at the limit. */
-  #giveBack(process: ProcessMemory, neededBytes: number): void {
-    this.#uncollectedBytes += this.#addedBytes;
-    this.#addedBytes = 0;
-    const isInReserve = process.exceeds('goalBytes');
-    if (!isInReserve && process.pressure < Pressure.short && process.fits(neededBytes)) return;
-    scavenge();
-    this.#room.giveBack(this.#call);
-    if (!isInReserve || this.#uncollectedBytes < bytesPerCollection) return;
-    this.#uncollectedBytes = 0;
+  #collectInReserve(): void {
+    const { process } = this.#call.control.memory;
+    if (process.limitBytes === 0) return;
+    const leftBytes = process.leftBytes();
+    this.#leftBytesMax = Math.max(this.#leftBytesMax, leftBytes);
+    if (this.#leftBytesMax - leftBytes < bytesPerCollection || !process.exceeds('goalBytes')) return;
     shrinkHeap();
     trimAllocator();
+    this.#leftBytesMax = process.leftBytes();
   }
 }
