@@ -28,6 +28,8 @@ const [snapshotLogsShare, leastLogShare] = [1 / 64, 1 / 4];
 const [idleBytes, shardBytes] = [85 * mib, 1.5 * mib];
 /** What the first threads add under load: compiled code, garbage and buffers. */
 const loadBytes = 40 * mib;
+/** Further threads leave the rest of the process at least this, since they start before it has grown. */
+export const busyBytesMin: number = idleBytes + loadBytes;
 /** The default backlog of synchronous replication is about this share of the limit in a full process. */
 const backlogShare = 1 / 32;
 /** The headroom takes at most this share of what an idle process leaves beyond the first bytes for the data. */

@@ -27,6 +27,7 @@ import type { ClientEviction } from './doors/client-eviction.ts';
 import { closedBytesMin } from './doors/client-limits.ts';
 import type { Host } from './host.ts';
 import {
+  busyBytesMin,
   dataFactor,
   reserveBytesMin,
   reserveOf,
@@ -268,11 +269,9 @@ export class ProcessLimit {
     const ownBytes = arenaBytes + this.#settledBytes - this.#settledClientBytes;
     const criticalBytes = goalBytes + reserveBytes * closingShare;
     const snapshotBytes = snapshotBytesWithin(this.#limitBytes, this.#host.pool.keyspaces.length);
+    const leftBytes = goalBytes - snapshotBytes - Math.max(outsideBytes, busyBytesMin) - lostBytes;
     const spareThreadsBeside = (bytes: number): number =>
-      Math.max(
-        0,
-        Math.floor((goalBytes - snapshotBytes - outsideBytes - lostBytes - bytes * dataFactor) / threadBytes),
-      );
+      Math.max(0, Math.floor((leftBytes - bytes * dataFactor) / threadBytes));
     const expectedBytes = Math.min(roomBytes, this.#host.config.values.maxmemory || Infinity, expectedDataBytesMax);
     this.#shared.setMarks({
       goalBytes,

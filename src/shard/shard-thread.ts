@@ -9,6 +9,7 @@ import type { MessagePort } from 'node:worker_threads';
 import { Clock } from '../base/clock.ts';
 import { LargeGarbage, noteGarbage, trimAllocator } from '../base/large-garbage.ts';
 import { type Loop, loopEnd, runLoop } from '../base/loop.ts';
+import { dropSpareMemory } from '../base/spare-memory.ts';
 import { freeStartGarbage } from '../base/thread-start.ts';
 import { collectYoungGarbage } from '../base/young-garbage.ts';
 import { setSleeper } from '../base/sleep.ts';
@@ -171,6 +172,7 @@ export class ShardThread implements Loop {
   /** Does the worker's part of `ThreadKeeper.giveBack`. */
   #giveBack(): 0 {
     this.#mustGiveBack = false;
+    dropSpareMemory();
     this.#garbage.giveBack();
     publishHeap(this.#stats);
     const nowMs = this.#clock.uptimeMs();

@@ -8,6 +8,7 @@
  * that only newer versions know.
  */
 import { assert } from '../../base/assert.ts';
+import { addPool } from '../../base/spare-memory.ts';
 import { freshBuffer } from '../../base/system-memory.ts';
 import {
   isCold, isCompressed, type NextExpiry, typeOf, typeOfKey, valueLength, valueOffset, ValueType,
@@ -52,7 +53,8 @@ const CHECKSUM_BYTES = 8;
 const STRING_BYTES_MAX = 2 ** 29;
 
 /** Holds values that are dumped. A value that takes more than `keptBytes` of memory gets a writer that nobody keeps. */
-let kept = new RdbWriter();
+const kept = { writer: new RdbWriter(), dropUnused: (): void => void (kept.writer = new RdbWriter()) };
+addPool(kept);
 const keptBytes = 2 ** 23;
 const nothing = Buffer.alloc(0);
 const payloadReader = new RdbReader(nothing, 0, 0);
@@ -70,10 +72,10 @@ export function dumpValue(
 
 /** Does the same, and returns the writer that has the payload. */
 export function writePayload(keyspace: Keyspace, entry: number, dialect: RdbDialect, write = writeValue): RdbWriter {
-  if (kept.bytes.length > 2 * keptBytes) kept = new RdbWriter();
+  if (kept.writer.bytes.length > 2 * keptBytes) kept.dropUnused();
   // A payload is seldom longer than this, and what is not written to takes no memory.
   const likelyBytes = keyspace.entryBytes(entry) + FOOTER_BYTES;
-  const dumped = likelyBytes > keptBytes ? new RdbWriter() : kept;
+  const dumped = likelyBytes > keptBytes ? new RdbWriter() : kept.writer;
   if (likelyBytes > dumped.bytes.length) dumped.bytes = freshBuffer(likelyBytes);
   writeUnchecked(dumped, keyspace, entry, dialect, write);
   const { low, high } = checksumOf(dumped.bytes, 0, dumped.length);

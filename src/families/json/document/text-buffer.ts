@@ -17,11 +17,14 @@ export class TextBuffer {
   length = 0;
   /** Text beyond about this length throws JsonError. */
   bytesMax = Infinity;
-  readonly #copier = new WordCopier();
+  #copier = new WordCopier();
 
   clear(): void {
     this.length = 0;
-    if (this.bytes.length > keptBytesMax) this.bytes = new Uint8Array(initialBytes);
+    if (this.bytes.length <= keptBytesMax) return;
+    this.bytes = new Uint8Array(initialBytes);
+    // The copier refers to the last arrays that it has seen.
+    this.#copier = new WordCopier();
   }
 
   /** Makes room for `count` more bytes and one behind them. */
