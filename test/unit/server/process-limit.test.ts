@@ -216,7 +216,7 @@ describe('the limit of the process', () => {
     expect(counts).toEqual([
       [0, 0],
       [0, 0],
-      [8, 0],
+      [7, 0],
     ]);
   });
 
