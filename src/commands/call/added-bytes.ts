@@ -1,4 +1,5 @@
 /** What commands add to the data beyond their arguments. A transaction is admitted or refused by the sum. */
+import { Setting } from '../../channel/control.ts';
 import { expandedBytes } from '../../keyspace/expanded-bytes.ts';
 import type { Call } from './call.ts';
 
@@ -22,6 +23,8 @@ export function bytesOfLargestKey(call: Call, first: number, count: number): num
 
 /** Returns by how much the string of the first key grows if it has to be `length` bytes long, which may be NaN. */
 export function bytesToReach(call: Call, length: number): number {
+  // Such a command fails.
+  if (length > call.control.settings[Setting.maxBulkBytes]!) return 0;
   const entry = call.findToWeigh(1);
   return Math.max(0, length - (entry === 0 ? 0 : expandedBytes(call.keyspaceOf(1), entry))) || 0;
 }
