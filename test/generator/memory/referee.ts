@@ -180,6 +180,9 @@ export class Referee {
   /** Reads, pops and deletions go on in a full server. */
   #needsMemory({ form, commands }: Request): boolean {
     if (form === 'transaction' || form === 'flagged script') return true;
+    // A value that moves to another shard is there twice for a moment (docs/eviction.md).
+    const mayNotFit = this.#plan.limit === 'maxmemory-process' && this.#plan.valueBytes > 2 ** 20;
+    if (mayNotFit && commands.some(([name]) => name === 'RENAME')) return true;
     return commands.some((command) => this.#model.hasFlag(command, form === 'command' ? 'denyoom' : 'write'));
   }
 
