@@ -13,6 +13,7 @@ export interface Pool {
 export const spareSeconds = 3;
 /** A shorter buffer has too few whole pages to be worth a system call. */
 const releasedBytesMin = 16 * 1024;
+const replacedBytesMin = 256 * 1024;
 
 /** Requests from this size on are not held twice. Smaller ones keep their pages, since new ones double their time. */
 export const freedRequestBytesMin = 16 * 1024 * 1024;
@@ -55,6 +56,11 @@ export function dropShortLivedMemory(): void {
 export function freeBuffer(range: MemoryRange): void {
   if (range.byteLength >= releasedBytesMin) shrinkRing(range, 0);
   noteGarbage(range.byteLength);
+}
+
+/** Does the same for a buffer that another one replaces. A small one is left, since the allocator soon reuses it. */
+export function freeReplaced(range: MemoryRange): void {
+  if (range.byteLength >= replacedBytesMin) freeBuffer(range);
 }
 
 /** Copies bytes, and gives their pages back step by step. Most of them read as zeros afterwards. */

@@ -2,6 +2,7 @@
  * Moves whole values from a shard's memory to its files on disk, and brings back those and compressed ones (compress-value.ts). The key stays
  * where it is, with its expiry, its type, and how much it is used; nobody is told, since nothing has changed.
  */
+import { freeReplaced } from '../base/spare-memory.ts';
 import {
   coldFlag, coldPlaceBytes, expiryOf, expiryOwner, fieldExpiryFlag, isBlessed, isCold, isCompressed, keyLength,
   keyOffset, encodingOf, newColdEntry, ownExpiryFlag, setEncoding, typeOf, typeOfKey, valueLength, ValueType,
@@ -71,7 +72,10 @@ export function goCold(keyspace: Keyspace, db: number, slot: number, entry: numb
 
 /** Returns a value as it is kept while it is cold. That is valid until the next call. */
 export function coldRecordOf(keyspace: Keyspace, entry: number): Buffer {
-  if (writer.bytes.length > keptBytes) writer = new RdbWriter();
+  if (writer.bytes.length > keptBytes) {
+    freeReplaced(writer.bytes);
+    writer = new RdbWriter();
+  }
   writer.length = 0;
   writeActiveTimes(writer, activeTimesOf(keyspace, entry));
   writeValue(writer, keyspace, entry);

@@ -92,7 +92,7 @@ export class ShardJobs {
         run: (step) => this.#drop(drop, step),
         mayBlock,
       },
-      { restMs: () => nowIf(taps.mayStep), run: (step) => taps.step(step), mayBlock: hasValuesOnDisk },
+      { restMs: () => nowIf(taps.mayStep), run: (step) => this.#tap(taps, step), mayBlock: hasValuesOnDisk },
       { ...parts.indexing, mayBlock: hasValuesOnDisk },
       { restMs: () => nowIf(keyspace.unlinked.hasAny), run: (step) => this.#freeUnlinked(step) },
       { restMs: () => this.#untilEvictionMs(), run: () => this.#evict(), locksItself: true },
@@ -198,6 +198,13 @@ export class ShardJobs {
     do candidates.walkOn(keysPerPiece);
     while (candidates.isIncomplete && !step.isOver);
     return candidates.isIncomplete;
+  }
+
+  /** A step may expand megabytes for a moment, and other shards take their turns before the next job gets its own. */
+  #tap(taps: Taps, step: Step): boolean {
+    const hasMore = taps.step(step);
+    if (this.#mustReturnPagesNow()) this.#returnMemory();
+    return hasMore;
   }
 
   #compact(step: Step): boolean {

@@ -6,6 +6,7 @@
  *
  * and a string a length and its bytes, or 110000xx and an integer of 1, 2 or 4 bytes, little-endian.
  */
+import { freeReplaced } from '../../base/spare-memory.ts';
 import { freshBuffer } from '../../base/system-memory.ts';
 import { WordCopier } from '../../base/word-copier.ts';
 import { uint32Range } from '../../base/uint32-range.ts';
@@ -143,6 +144,7 @@ export class RdbWriter {
     if (needed <= this.bytes.length) return;
     const grown = freshBuffer(Math.max(needed, this.bytes.length * 2));
     this.bytes.copy(grown, 0, 0, this.length);
+    freeReplaced(this.bytes);
     this.bytes = grown;
   }
 }

@@ -180,6 +180,22 @@ describe.runIf(memoryReturn() !== undefined)('within its limit', () => {
     expect(peakBytesOf(server)).toBeLessThan(limitBytes);
   });
 
+  test('a transaction is not refused for the offset of a SETRANGE that fails', async () => {
+    const [, client] = await start();
+    const replies = await client.pipelineRaw([['MULTI'], ['SETRANGE', 'k', 2 ** 32, 'x'], ['SET', 'k', 'v'], ['EXEC']]);
+    expect(String(replies.at(-1))).toMatch(/^\*2\r\n-ERR string exceeds maximum allowed size.*\r\n\+OK\r\n$/);
+  });
+
+  test('JSON values of megabytes are compared and copied, although their buffers are freed early', async () => {
+    const [, client] = await start();
+    const long = Array.from({ length: 300_000 }, (_, i) => `item ${i}`);
+    const text = JSON.stringify([{ id: 1, a: long, b: long }]);
+    await client.call('JSON.SET', 'document', '$', text);
+    expect(await client.call('JSON.GET', 'document', '$[?(@.a==@.b)].id')).toBe('[1]');
+    await client.call('DEBUG', 'RELOAD');
+    expect((await client.call('JSON.GET', 'document')) === text).toBe(true);
+  });
+
   test('MIGRATE moves a list whose plain size is above the limit of both servers', async () => {
     const [[source, client], [target, receiver]] = await Promise.all([start(), start()]);
     const script = "for i = 1, 8000 do redis.call('RPUSH', 'l', i .. ARGV[1]) end";

@@ -126,10 +126,12 @@ function compute({ ofDoubles, ofIntegers }: Arithmetic, values: Values, ref: Ref
 }
 
 function replaceByScalar(editor: Editor): void {
-  const { bytes, length } = scalar;
   scalar.terminate();
-  scalar.clear();
-  editor.replace(bytes, 0, length);
+  try {
+    editor.replace(scalar.bytes, 0, scalar.length);
+  } finally {
+    scalar.clear();
+  }
 }
 
 function writeOutcome(text: TextBuffer, outcome: Outcome): void {

@@ -4,7 +4,6 @@
  */
 import { isUtf8 } from 'node:buffer';
 import { INT64_MIN } from '../../../base/int64.ts';
-import { freeBuffer, freedRequestBytesMin } from '../../../base/spare-memory.ts';
 import { latin1 } from '../../../protocol/ascii.ts';
 import { JsonError, notUtf8 } from '../errors.ts';
 import { exactDigits, readDouble, rounded } from './numbers.ts';
@@ -50,7 +49,6 @@ export class Draft extends TextBuffer {
   #nameCount = 0;
 
   override clear(): void {
-    if (this.bytes.length >= freedRequestBytesMin) freeBuffer(this.bytes);
     super.clear();
     this.depth = 0;
     this.nodeCount = this.slotCount = 0;

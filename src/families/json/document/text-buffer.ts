@@ -2,6 +2,7 @@
 import { copyBytes } from '../../../base/copy-bytes.ts';
 import { writeInteger } from '../../../base/decimal.ts';
 import type { Int64 } from '../../../base/int64.ts';
+import { freeReplaced } from '../../../base/spare-memory.ts';
 import { WordCopier } from '../../../base/word-copier.ts';
 import { JsonError, replyTooLarge } from '../errors.ts';
 import { doubleText } from './numbers.ts';
@@ -19,9 +20,11 @@ export class TextBuffer {
   bytesMax = Infinity;
   #copier = new WordCopier();
 
+  /** The former bytes must not be read afterwards, nor after the buffer has grown. */
   clear(): void {
     this.length = 0;
     if (this.bytes.length <= keptBytesMax) return;
+    freeReplaced(this.bytes);
     this.bytes = new Uint8Array(initialBytes);
     // The copier refers to the last arrays that it has seen.
     this.#copier = new WordCopier();
@@ -87,6 +90,7 @@ export class TextBuffer {
     if (neededBytes > this.bytesMax) throw new JsonError(replyTooLarge);
     const larger = new Uint8Array(Math.min(Math.max(neededBytes, this.bytes.length * 2), this.bytesMax));
     copyBytes(larger, 0, this.bytes, 0, this.length);
+    freeReplaced(this.bytes);
     this.bytes = larger;
   }
 }

@@ -69,10 +69,12 @@ export class Filter {
     const values = this.#values;
     if (values.count(a.container) !== values.count(b.container)) return false;
     writeValue(text, values, b.container);
-    const { bytes, length } = text;
-    text.clear();
-    this.#search.spend(Math.ceil(length / bytesPerStep));
-    return a.container === b.container || equalsText(values, a.container, bytes, 0, false);
+    try {
+      this.#search.spend(Math.ceil(text.length / bytesPerStep));
+      return a.container === b.container || equalsText(values, a.container, text.bytes, 0, false);
+    } finally {
+      text.clear();
+    }
   }
 
   #isMatch(operator: Operator, subject: string, source: string): boolean {
