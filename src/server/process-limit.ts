@@ -54,8 +54,8 @@ const bytesPerMs = 2 * mib;
 const [periodMsMin, periodMsMax] = [10, 1000];
 /** The allocator returns its free pages at most this often. */
 const trimmingMs = 100;
-/** Unless writes wait, garbage is collected no more often. */
-const givingBackMs = 30_000;
+/** Unless writes wait, or garbage exceeds this share of the reserve above the goal, it is collected no more often. */
+const [garbageShareMax, givingBackMs] = [1 / 2, 30_000];
 /** Until half of the reserve is used, a collection waits for this many times the duration of the last. */
 const givingBackPauseFactor = 3;
 /** Below this limit of a container Node's own file does not count, which the system can page out. */
@@ -327,7 +327,9 @@ export class ProcessLimit {
     shared.pressure = this.#pressureOf(sizes, goalBytes);
     if (residentBytes <= goalBytes && roomBytes > dataBytes + reserveBytes / 4 && !this.#room.awaitsCollection) return;
     if (residentBytes > goalBytes) this.#closeClients(sizes, goalBytes);
-    this.#giveBack(sizes, isAcute);
+    // Much garbage must not stay in the reserve, which large requests and replies need.
+    const hasMuchGarbage = sizes.outsideBytes > this.#settledBytes + reserveBytes * garbageShareMax;
+    this.#giveBack(sizes, isAcute || (hasMuchGarbage && residentBytes > goalBytes));
     if (shared.roomBytes[0]! <= Math.ceil(dataBytes * heldFactor) && !this.#mayCompress()) this.#warn(sizes);
   }
 
