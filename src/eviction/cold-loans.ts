@@ -13,6 +13,7 @@ import { assert } from '../base/assert.ts';
 import { freedBlocksPerStep, lentBytesMax } from '../base/capacities.ts';
 import { keptBytes } from '../base/scratch-buffer.ts';
 import { type Control, Setting } from '../channel/control.ts';
+import { Pressure } from '../channel/process-memory.ts';
 import { changeMark } from '../keyspace/change-mark.ts';
 import { readsOfUse } from '../keyspace/compressed-values.ts';
 import { isCold, isCompressed, keyLength, keyOffset, wasReadFlag } from '../keyspace/entry.ts';
@@ -20,6 +21,7 @@ import type { Keyspace } from '../keyspace/keyspace.ts';
 import { type Lender, lending } from '../keyspace/lending.ts';
 import { ArenaFullError } from '../memory/arena.ts';
 import { allowance } from '../memory/growth.ts';
+import { returnFreePages } from '../memory/page-return.ts';
 import { bringBack, goCold, mayGoCold, unnoticed } from '../persistence/cold-values.ts';
 import { compressValue, mayCompress } from '../persistence/compress-value.ts';
 import { compressionModeOf } from './compression-mode.ts';
@@ -42,6 +44,8 @@ interface Loan {
 const State = { isOpen: 1, isRead: 2, holdsAll: 4 } as const;
 /** A command may still use so many of its latest loans when it looks up a further key. */
 const latestKept = 2;
+/** While the process is short of memory, a shard keeps so many free pages for the next loans. */
+const keptPagesMax = 16;
 
 export class ColdLoans implements Lender {
   readonly #limits: Limits;
@@ -132,6 +136,9 @@ export class ColdLoans implements Lender {
     // A large collection has become the first of its database's unlinked values.
     while (unlinked.pendingCount > pendingCount) unlinked.freeSomeOf(loan.db, freedBlocksPerStep);
     if (open !== loan.plain) arena.open(open);
+    // No background work returns pages during a long command, and each shard would keep those of its largest loans.
+    const isShort = this.#control.memory.process.pressure >= Pressure.short;
+    if (isShort && arena.heldFreePages > keptPagesMax) returnFreePages(arena);
   }
 
   /** The write may have replaced or removed the key. */

@@ -14,6 +14,12 @@ import type { Arena } from './arena.ts';
 const periodMs = 5000;
 const pagesPerStep = 64;
 
+/** Gives all free pages back at once. The arena's shard has to be locked. */
+export function returnFreePages(arena: Arena): void {
+  const pages = new PageReturn(arena);
+  while (pages.step(0, true));
+}
+
 export class PageReturn {
   readonly #arena: Arena;
   readonly #system: typeof memoryReturn;

@@ -12,7 +12,7 @@ import { LockMode } from '../channel/shard-locks.ts';
 import type { Call } from '../commands/call/call.ts';
 import { MemoryGuard } from '../eviction/memory-guard.ts';
 import type { EvictionSink, ShardAccess } from '../eviction/shard-access.ts';
-import { PageReturn } from '../memory/page-return.ts';
+import { returnFreePages } from '../memory/page-return.ts';
 import { Compaction } from './compaction.ts';
 import type { ShardParts } from './shard-parts.ts';
 import { Shard } from './shard.ts';
@@ -89,8 +89,7 @@ class ShardVisits implements ShardAccess {
     const keyspace = keyspaces[index]!;
     const { stats } = this.#shardAt(index).call;
     new Compaction(keyspace, { keyspaces, control, clock, stats, rest: { fromMs: 0, tookMs: 0 } }).step(endlessStep);
-    const pages = new PageReturn(keyspace.arena);
-    while (pages.step(clock.now(), true));
+    returnFreePages(keyspace.arena);
   }
 
   unlock(index: number): void {
