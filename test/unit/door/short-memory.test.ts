@@ -1,7 +1,9 @@
 /** When memory is short nothing fails halfway, and no command expands compressed values without a bound. */
 import { describe, expect, it } from 'vitest';
 import { lentBytesMax } from '../../../src/base/capacities.ts';
+import { memoryReturn } from '../../../src/base/system-memory.ts';
 import { Setting } from '../../../src/channel/control.ts';
+import { Pressure } from '../../../src/channel/process-memory.ts';
 import { sweepAll } from '../../../src/eviction/key-sweep.ts';
 import { applyLimits } from '../../../src/eviction/limits.ts';
 import { defaultLimits } from '../../../src/keyspace/value-limits.ts';
@@ -80,6 +82,18 @@ describe('with 24 MB of compressed values', () => {
     expect(await ask(...lines)).toMatch(reply);
     expect(arena.residentBytes - residentBytes).toBeLessThan(lentBytesMax + 4 * MB);
     arena.check();
+  });
+
+  it.runIf(memoryReturn() !== undefined)('a long script returns its free pages in a short process', async () => {
+    const { ask, fill, keyspace, process } = open();
+    await fill(times(24, (i) => `EVAL ${document} 1 k${i}`));
+    process.pressure = Pressure.short;
+    const { arena } = keyspace;
+    const heldPages: number[] = [];
+    const find = keyspace.find.bind(keyspace);
+    keyspace.find = (...words) => (heldPages.push(arena.heldFreePages), find(...words));
+    await ask(`EVAL "for i = 0, 23 do redis.call('JSON.GET', 'k' .. i, '.n') end" 0`);
+    expect([heldPages.length >= 24, Math.min(...heldPages.slice(-6))]).toEqual([true, 0]);
   });
 
   it('BITOP is refused whole if the process has no room for its inputs, but not within a transaction', async () => {

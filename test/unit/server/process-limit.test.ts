@@ -172,6 +172,18 @@ describe('the limit of the process', () => {
     expect([228, 228, 240].map(givingsAt)).toEqual([1, 1, 2]);
   });
 
+  it('collects much garbage again as soon as the process is above its goal', () => {
+    const { world, look, endCollection } = open('noeviction', 256);
+    const givingsAt = (outsideMb: number): number => {
+      world.outsideBytes = outsideMb * mib;
+      look(100);
+      world.outsideBytes = 100 * mib;
+      endCollection();
+      return world.givings;
+    };
+    expect([218, 214, 218].map(givingsAt)).toEqual([1, 1, 2]);
+  });
+
   it("keeps a snapshot's memory free beside heaps that outgrow their part, and gives it to that snapshot", () => {
     const { control, world, look } = open('noeviction', 256);
     const roomMbWith = (outsideMb: number, isSaving: boolean): number => {
