@@ -228,10 +228,15 @@ export class Victims {
     sampled.hashes[at] = keyspace.hashOfEntry(entry);
   }
 
-  /** Strings that look random leave the list for compression first, so that the fullness does not count on them. */
+  /**
+   * Strings that look random leave the list for compression first, so that the fullness does not count on them.
+   * But they come last until another value has shown what compression saves, since the fullness needs that too.
+   */
   #rankOf(keyspace: Keyspace, db: number, entry: number): number {
-    const isRandom = this.#list === List.compress && isRandomString(keyspace.arena, entry);
-    return isRandom ? -leavingRank : this.#ranking.of(keyspace, db, entry);
+    if (this.#list !== List.compress || !isRandomString(keyspace.arena, entry)) {
+      return this.#ranking.of(keyspace, db, entry);
+    }
+    return keyspace.compressed.figure('savedBytes') > 0 ? -leavingRank : leavingRank;
   }
 
   /** An unfit candidate leaves its list, so that no sample meets it again. */
