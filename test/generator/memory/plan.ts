@@ -32,7 +32,7 @@ export function drawPlan(pick: Pick, limit?: Plan['limit']): Plan {
   const share = pick.of([0, 0.3, 1]);
   const first = pick.of(isProcess || share > 0 ? bulkKinds : [...bulkKinds, ...compactKinds]);
   const largeSizes = [16_000, 60_000, 250_000, 1_500_000, 3_000_000];
-  // The server's own code and buffers take up to 190 MB under this load with values of megabytes (docs/eviction.md).
+  // The server's own code and buffers take up to 200 MB under this load with values of megabytes (docs/eviction.md).
   if (isProcess && limitBytes < 320 * mib) largeSizes.length = 3;
   const valueSizes = limitBytes >= 32 * mib ? largeSizes : [4000, 16_000, 40_000, limitBytes / 64];
   return {

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../../src/base/random.ts';
 import { Setting } from '../../../src/channel/control.ts';
+import { freeableBytesOf } from '../../../src/keyspace/freeable.ts';
 import { longOnly, sized } from '../../support/long-run.ts';
 import { webValue } from '../../support/web-values.ts';
 import { makeColdShards } from '../cold/cold-fixture.ts';
@@ -70,6 +71,17 @@ it('a value that is read goes back to disk while only a busy shard could compres
   for (let i = 0; i < 60; i++) rig.runQueued(`GETRANGE {b}${i} 0 0`);
   expect(rig.usedBytes / limitBytes).toBeLessThan(peakMax);
   expect(rig.evictedCount).toBe(0);
+});
+
+it('the estimate of what compression saves is there before the strings that look random have been tried', () => {
+  const rig = open('noeviction', 1, 'compression');
+  const random = new Random(3);
+  const noise = Uint8Array.from({ length: value.length }, () => random.below(256));
+  for (let i = 0; i < 480; i++) rig.bench.run(['SET', `${i}`, i % 2 === 0 ? value : noise]);
+  const { keyspaces } = rig.bench;
+  for (let i = 0; i < 1000 && freeableBytesOf(keyspaces) === 0; i++) rig.free();
+  expect(freeableBytesOf(keyspaces)).toBeGreaterThan(0);
+  expect(keyspaces[0]!.compressed.figure('randomFailures')).toBeLessThan(60);
 });
 
 it.each([0, 2 ** 30])('eviction without a deadline ends when maxmemory becomes %i meanwhile', (bytes) => {
