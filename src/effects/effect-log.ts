@@ -68,6 +68,8 @@ export class EffectLog {
   onFull: (() => void) | undefined;
   /** How often this thread has had to publish in the middle of its writing, since the ring was full. */
   overflowCount = 0;
+  /** Set whenever this thread writes the log's file. */
+  hasWrittenFile = false;
   /** The position of the last effect that this thread has begun, and how many of its arguments are still to come. */
   effectStart = 0;
   missingArguments = 0;

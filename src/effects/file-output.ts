@@ -87,6 +87,7 @@ export function writeOut(log: EffectLog, write: WriteToFile, written: number = l
     if (count === 0) return false;
     position = (position + count) | 0;
     end += count;
+    log.hasWrittenFile = true;
     log.setConsumed(position, end);
   }
   return true;

@@ -25,7 +25,7 @@ async function startGroup(config: Record<string, string>) {
 async function untilReplaced(primary: Server, seenBy: Server) {
   const isReplaced = async () => ![undefined, nameOf(primary)].includes((await viewOf(seenBy)).primary?.name);
   await until('another member leads', isReplaced).catch((cause) => {
-    throw new Error(`the primary stays:\n${primary.log}\n${seenBy.log}`, { cause });
+    throw new Error(`the primary stays (${cause}):\n${primary.log}\n${seenBy.log}`, { cause });
   });
 }
 

@@ -74,8 +74,8 @@ const source = `
     return lacksRoom(file, parts[0].iov_len, -1) ? -1 : REAL(writev)(file, parts, count);
   }
   ssize_t pwrite64(int file, const void *bytes, size_t count, off64_t at) {
-    // A replica writes its checkpoint right behind its AOF.
-    static _Thread_local int isBehindAof;
+    // A replica writes its checkpoint right behind its AOF, which it may have written before the fault began.
+    static _Thread_local int isBehindAof = 1;
     if (access("main-thread-aborts", F_OK) == 0) {
       int isAof = hasInPath(file, ".aof");
       if (!isAof && !(isBehindAof && hasInPath(file, "replication.reach"))) notOnMain();

@@ -18,7 +18,7 @@ export interface MonitorParts {
 }
 
 /** A disk counts as slow from a wait of this share of the timeout on, and for so many timeouts after it. */
-const [slowShare, slowTimeouts] = [0.25, 6];
+export const [slowShare, slowTimeouts] = [0.25, 6];
 /** A wait of writes is remembered up to this length, and fades within so many times its length. */
 const [rememberedMsMax, fadingFactor] = [30_000, 4];
 

@@ -21,8 +21,8 @@ import { logDirectory } from './kept-history.ts';
 import { type Checkpoint, ReachFile } from './reach-file.ts';
 
 /** What is needed of the node. */
-export type ReachHost = Pick<Host, 'config' | 'disk' | 'logControl' | 'logger' | 'onFault' | 'persistence' | 'wire'> & {
-  readonly persistence: {
+export type ReachHost = Pick<Host, 'config' | 'disk' | 'logControl' | 'logger' | 'onFault' | 'pool' | 'wire'> & {
+  readonly persistence: Host['persistence'] & {
     readonly found?: LoadedLogs | undefined;
     readonly logLengths?: LogLengths | undefined;
     readonly damaged?: DamagedFiles;
@@ -240,7 +240,7 @@ export class ReachKeeper {
     this.#written = checkpoint;
     this.#lookCount = 0;
     if (!isFirst && !this.#file.isOpen) return;
-    if (mayWait && !isFirst && this.#isDiskQuick(former, checkpoint) && this.#file.writeNow(checkpoint)) return;
+    if (mayWait && this.#takeOwnWrites() && !isFirst && this.#isDiskQuick() && this.#file.writeNow(checkpoint)) return;
     const work = isFirst ? this.#file.rewrite(checkpoint) : this.#file.write(checkpoint);
     if (work === this.#lastWork) return;
     this.#lastWork = work;
@@ -250,10 +250,19 @@ export class ReachKeeper {
       .then(() => this.#endWrites(this.#writes.findIndex((write) => write.work === work) + 1));
   }
 
-  /** Whether the logs have just been written without the log thread, and nothing is known to hold a write up. */
-  #isDiskQuick(former: Checkpoint, { lengths }: Checkpoint): boolean {
-    const hasGrown = lengths.some((length, shard) => length > former.lengths[shard]!);
-    return hasGrown && this.isRecorded && !this.#isSyncing && this.#host.logControl.keeper.isLent;
+  /** Returns whether this thread has written a log's file since the last call. */
+  #takeOwnWrites(): boolean {
+    let hasWritten = false;
+    for (const log of this.#host.pool.effectLogs) {
+      hasWritten ||= log.hasWrittenFile;
+      log.hasWrittenFile = false;
+    }
+    return hasWritten;
+  }
+
+  /** Whether nothing is known to hold a write up. */
+  #isDiskQuick(): boolean {
+    return this.isRecorded && !this.#isSyncing && this.#host.logControl.keeper.isLent;
   }
 
   #endWrites(count: number): void {

@@ -15,6 +15,7 @@ import { InSync, nameInCopyId, timeoutTicks } from '../../replication/in-sync.ts
 import { type Field, Laggards, slowShare } from '../../replication/laggards.ts';
 import { type Election, type Lineage, printLineage } from '../../replication/reach.ts';
 import type { Host } from '../host.ts';
+import { slowTimeouts } from '../persistence/disk-monitor.ts';
 import type { Feed } from './feed.ts';
 import type { Replica } from './replica.ts';
 import { ReplicaTimer } from './replica-timer.ts';
@@ -130,10 +131,16 @@ export class SyncPrimary {
     return [...this.#feed.replicas].some(({ syncName }) => syncName === name);
   }
 
-  /** Whether a replica has just said that its disk is not slow. One that waits for its disk says nothing. */
+  /**
+   * Whether a replica has just said that its disk is not slow. One that waits for its disk says nothing. If it
+   * `mayBeSilent`, its last word counts, and the word "slow" only for as long as the replica itself would keep it.
+   */
   hasFastDisk(name: string, mayBeSilent = false): boolean {
-    const sinceMs = mayBeSilent ? -Infinity : this.#host.clock.uptimeMs() - this.#term.timeoutMs;
-    return this.#replicas().some(({ syncName, leasedAtMs, hasSlowDisk }) => syncName === name && leasedAtMs > sinceMs && !hasSlowDisk);
+    const replica = this.#replicas().find(({ syncName }) => syncName === name);
+    if (replica === undefined) return false;
+    const silentMs = this.#host.clock.uptimeMs() - replica.leasedAtMs;
+    if (!mayBeSilent) return !replica.hasSlowDisk && silentMs < this.#term.timeoutMs;
+    return !replica.hasSlowDisk || silentMs > slowTimeouts * this.#host.config.values['disk-timeout'];
   }
 
   /** Sends a note to a replica that has begun to get the stream. */

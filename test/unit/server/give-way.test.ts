@@ -8,6 +8,8 @@ test.each([
   { writeWaitMs: 1900, canWrite: true, hasSlowDisk: false, resigns: false },
   { writeWaitMs: 2000, canWrite: false, hasSlowDisk: false, resigns: false },
   { writeWaitMs: 2000, canWrite: true, hasSlowDisk: true, resigns: false },
+  { writeWaitMs: 6100, canWrite: true, hasSlowDisk: true, resigns: true },
+  { writeWaitMs: 6100, canWrite: false, hasSlowDisk: true, resigns: false },
 ])('gives way to a silent replica: %j', async ({ writeWaitMs, canWrite, hasSlowDisk, resigns }) => {
   const host = {
     clock: { uptimeMs: () => writeWaitMs },

@@ -11,16 +11,17 @@ import { until } from '../../../support/until.ts';
 async function primary() {
   const dir = mkdtempSync(join(tmpdir(), 'reach-keeper-'));
   mkdirSync(join(dir, 'logs'));
-  const log = { head: 0, written: 0, consumed: 0, durable: 0 };
+  const log = { head: 0, written: 0, consumed: 0, durable: 0, hasWrittenFile: false };
   const logLengths = {
     generation: 1,
     now: () => ({ generation: 1, lostBaseBytes: 0, lengths: [log.head] }),
-    has: ({ lengths }: { lengths: number[] }, stage: keyof typeof log) => log[stage] >= lengths[0]!,
+    has: ({ lengths }: { lengths: number[] }, stage: 'written' | 'consumed' | 'durable') => log[stage] >= lengths[0]!,
   };
   const host = {
     config: { values: { dir, appenddirname: 'logs', appendonly: true } },
     disk: { isStalled: false, track: (work: Promise<void>) => work },
-    logControl: { error: 0 },
+    logControl: { error: 0, keeper: { isLent: true } },
+    pool: { effectLogs: [log] },
     persistence: { logLengths },
   };
   const history = new History();
@@ -38,7 +39,7 @@ async function primary() {
   keeper.lead({ origin: 'a', term: 1, mayLackWrites: false });
   await until('the first checkpoint is written', () => state.released === Infinity);
   history.offset = log.head = 100;
-  return { host, log, state, pump };
+  return { host, log, state, pump, keeper, history };
 }
 
 test('a write is not answered while the log is being written, and then without anything else happening', async () => {
@@ -64,4 +65,14 @@ test.each(['is stalled', 'has failed'])('nobody waits for a disk that %s', async
   else host.logControl.error = 28;
   pump();
   expect(state.released).toBe(Infinity);
+});
+
+test('a replica waits for the write of a checkpoint only if it has just written the logs itself', async () => {
+  const { log, keeper, history } = await primary();
+  Object.assign(log, { written: 100, consumed: 100, hasWrittenFile: true });
+  keeper.advance(true);
+  expect(keeper.isRecorded).toBe(true);
+  history.offset = log.head = log.written = log.consumed = 200;
+  keeper.advance(true);
+  expect(keeper.isRecorded).toBe(false);
 });
