@@ -44,6 +44,8 @@ const Float = {
 /** Any command may take so much. Small ones are held back by the room. */
 export const commandBytesMin: number = 2 * 2 ** 20;
 const pageBytes = 65_536;
+/** A thread checks after so much old garbage whether it has to collect. */
+const oldGarbageBytesMax = 4 * 2 ** 20;
 const Word = { pressure: 0, commandPages: 1 } as const;
 
 export class ProcessMemory implements Marks {
@@ -51,6 +53,8 @@ export class ProcessMemory implements Marks {
   readonly roomBytes: Float64Array;
   readonly #floats: Float64Array;
   readonly #words: Int32Array;
+  /** What this thread has noted since its last check. */
+  #oldGarbageBytes = 0;
 
   constructor(layout: Layout) {
     this.roomBytes = layout.floats(1);
@@ -129,6 +133,18 @@ export class ProcessMemory implements Marks {
   /** Whether the resident size is above a mark now. Near the limit it asks the system. */
   exceeds(mark: 'goalBytes' | 'criticalBytes' | 'closingBytes' | 'ceilingBytes'): boolean {
     return this.limitBytes !== 0 && processResidentBytes() > this[mark];
+  }
+
+  /**
+   * Has to be called before a command makes something large that only a full collection frees. Above the goal it
+   * collects the earlier ones. The main thread has all threads collect too, but they do that only between commands.
+   */
+  noteOldGarbage(bytes: number): void {
+    if (this.#oldGarbageBytes > oldGarbageBytesMax) {
+      this.#oldGarbageBytes = 0;
+      if (this.exceeds('goalBytes')) globalThis.gc?.({ type: 'major' });
+    }
+    this.#oldGarbageBytes += bytes;
   }
 
   get pressure(): Pressure {

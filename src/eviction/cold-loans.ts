@@ -52,8 +52,6 @@ export class ColdLoans implements Lender {
   readonly #control: Control;
   readonly #loans: Loan[] = [];
   #lentBytes = 0;
-  /** The memory of large loans since the last check for their garbage. */
-  #largeBytes = 0;
   #state = 0;
 
   constructor(limits: Limits, control: Control) {
@@ -83,7 +81,6 @@ export class ColdLoans implements Lender {
 
   lend(keyspace: Keyspace, db: number, slot: number, entry: number): number {
     if (this.#lentBytes > lentBytesMax || this.#control.settings[Setting.allCold] === 1) this.#makeRoom();
-    if (this.#largeBytes > lentBytesMax) this.#collectGarbage();
     const wasCompressed = isCompressed(keyspace.arena, entry);
     const original = (this.#state & State.isRead) === 0 ? 0 : entry;
     let plain: number;
@@ -97,14 +94,8 @@ export class ColdLoans implements Lender {
     this.#loans.push({ keyspace, db, slot, plain, hash, bytes, original, wasCompressed });
     this.#lentBytes += bytes;
     // Such a value passes through buffers of its own, which leave several times its size as garbage.
-    if (bytes > keptBytes) this.#largeBytes += bytes;
+    if (bytes > keptBytes) this.#control.memory.process.noteOldGarbage(bytes);
     return plain;
-  }
-
-  /** The main thread has all threads collect their garbage too, but they do that only between commands. */
-  #collectGarbage(): void {
-    this.#largeBytes = 0;
-    if (this.#control.memory.process.exceeds('goalBytes')) globalThis.gc?.({ type: 'major' });
   }
 
   #settle(): void {

@@ -4,6 +4,9 @@ const writtenHereMax = 20;
 /** The longest text that is kept in case it comes again. */
 const keptMax = 64;
 
+/** Node keeps a text of about this length outside the heap, where only a full collection frees it. */
+export const outsideTextMin = 1_000_000;
+
 /** These functions also serve plain Uint8Arrays and shared memory. */
 const { latin1Slice, latin1Write } = Buffer.prototype as unknown as {
   latin1Slice(this: Uint8Array, start: number, end: number): string;

@@ -14,6 +14,8 @@ const INITIAL_BYTES = 4096;
 const RETAINED_BYTES = 64 * 1024;
 /** A reply of up to this size is copied, which is cheaper than a new buffer for the next one. */
 const COPIED_BYTES = 1024;
+/** The line end behind a large value must not double the buffer. */
+const SPARE_BYTES = 64;
 const NOTHING = Buffer.alloc(0);
 
 export class BufferSink implements ReplySink {
@@ -78,7 +80,7 @@ export class BufferSink implements ReplySink {
 
 /** Moves what `writer` has written from the start of its buffer into a larger one. */
 export function growBuffer(writer: ReplyWriter, neededBytes: number): void {
-  const sizeBytes = Math.max(INITIAL_BYTES, writer.bytes.length * 2, writer.pos + neededBytes);
+  const sizeBytes = Math.max(INITIAL_BYTES, writer.bytes.length * 2, writer.pos + neededBytes + SPARE_BYTES);
   const wider = freshBuffer(sizeBytes);
   wider.set(writer.bytes.subarray(0, writer.pos));
   writer.bytes = wider;

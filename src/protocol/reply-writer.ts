@@ -10,6 +10,7 @@ import { assert } from '../base/assert.ts';
 import { viewOf } from '../base/byte-views.ts';
 import { copyBytes, copyUnshared } from '../base/copy-bytes.ts';
 import { assureProcessRoom } from '../base/process-room.ts';
+import { freeReplaced } from '../base/spare-memory.ts';
 import { shrinkRing } from '../base/system-memory.ts';
 import { DOUBLE_TEXT_BYTES_MAX, writeDouble } from '../base/format-double.ts';
 import { copyFew, copyWords, WordCopier, WORDS_MOST_BYTES } from '../base/word-copier.ts';
@@ -220,7 +221,9 @@ export class ReplyWriter {
   /** Writes a text whose characters are at most 0xff, with one byte for each. */
   bulkLatin1(text: string): void {
     if (text.length > SHORT_BYTES) {
-      this.bulk(Buffer.from(text, 'latin1'), 0, text.length);
+      const encoded = Buffer.from(text, 'latin1');
+      this.bulk(encoded, 0, encoded.length);
+      freeReplaced(encoded);
       return;
     }
     this.#header(BULK, text.length);

@@ -16,6 +16,7 @@ import { allowed, refusalOfScriptWrite } from '../commands/transactions/script-w
 import { WholeEffects } from '../effects/whole-effects.ts';
 import type { ResultUse } from '../lua/call-forms.ts';
 import { countCopied, countSteps, look } from '../lua/countdown.ts';
+import { outsideTextMin } from '../lua/text-bytes.ts';
 import type { LuaValue } from '../lua/value.ts';
 import { quotedText } from '../protocol/quoted-text.ts';
 import type { ReplyWriter } from '../protocol/reply-writer.ts';
@@ -315,7 +316,9 @@ export class CommandCaller {
     }
     if (run.isMonitored) this.#show();
     this.journal.record(this.#fingerprint, start);
-    countCopied(this.#replies.length - start);
+    const replyBytes = this.#replies.length - start;
+    if (replyBytes >= outsideTextMin) call.control.memory.process.noteOldGarbage(replyBytes);
+    countCopied(replyBytes);
   }
 
   /** Shows the command to those who watch what clients execute. */

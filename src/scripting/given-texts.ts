@@ -4,7 +4,7 @@
  */
 import type { Call } from '../commands/call/call.ts';
 import { LuaTable } from '../lua/table.ts';
-import { isTextOf, textOfBytes } from '../lua/text-bytes.ts';
+import { isTextOf, outsideTextMin, textOfBytes } from '../lua/text-bytes.ts';
 import type { LuaFunction, LuaValue } from '../lua/value.ts';
 
 /** The argument that is the first key of EVAL and its kind. */
@@ -74,6 +74,7 @@ export class GivenTexts {
     const length = call.length(i);
     if (length > keptMax) this.#long.push(i);
     else if (known.length === length && isTextOf(known, bytes, offset)) return known;
+    if (length >= outsideTextMin) call.control.memory.process.noteOldGarbage(length);
     return (this.#texts[i] = textOfBytes(bytes, offset, length));
   }
 }

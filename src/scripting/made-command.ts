@@ -1,6 +1,7 @@
 /** A command that a script puts together from Lua values, in buffers that serve one after the other. */
 import { madeCommandKeptBytes } from '../base/capacities.ts';
 import { DOUBLE_TEXT_BYTES_MAX, writeDouble } from '../base/format-double.ts';
+import { freeReplaced } from '../base/spare-memory.ts';
 import { countCopied } from '../lua/countdown.ts';
 import { LuaError, placeAt } from '../lua/lua-error.ts';
 import { putText } from '../lua/text-bytes.ts';
@@ -91,12 +92,15 @@ export class MadeCommand {
     const neededBytes = this.#at + length;
     if (neededBytes > MAX_COMMAND_BYTES) throw new LuaError('not enough memory', placeAt(1));
     countCopied(neededBytes);
-    const wider = new Uint8Array(Math.min(MAX_COMMAND_BYTES, Math.max(this.#bytes.length * 2, neededBytes)));
+    // The options behind a large value must not double the buffer.
+    const wantedBytes = Math.max(this.#bytes.length * 2, neededBytes + firstBytes);
+    const wider = new Uint8Array(Math.min(MAX_COMMAND_BYTES, wantedBytes));
     wider.set(this.#bytes.subarray(0, this.#at));
     this.#use(wider);
   }
 
   #use(bytes: Uint8Array<ArrayBuffer>): Uint8Array {
+    freeReplaced(this.#bytes);
     this.#words = new Int32Array(bytes.buffer, 0, bytes.length >>> 2);
     return (this.#bytes = bytes);
   }

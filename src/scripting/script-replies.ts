@@ -1,5 +1,6 @@
 /** The replies to a script's commands. A door keeps them all for the journal, and a worker only the newest. */
 import { scriptReplyKeptBytes } from '../base/capacities.ts';
+import { freeReplaced } from '../base/spare-memory.ts';
 import type { ResultUse } from '../lua/call-forms.ts';
 import type { LuaValue } from '../lua/value.ts';
 import { growBuffer } from '../protocol/buffer-sink.ts';
@@ -63,6 +64,7 @@ export class ScriptReplies {
       this.#clientView = undefined;
     }
     if (this.bytes.length <= scriptReplyKeptBytes) return;
+    freeReplaced(this.bytes);
     this.bytes = new Uint8Array(firstBytes);
     // The reader still points into the large buffer.
     this.#reader = new ReplyReader();

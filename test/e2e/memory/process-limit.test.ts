@@ -257,6 +257,18 @@ describe.runIf(memoryReturn() !== undefined)('within its limit', () => {
     expect(peakBytesOf(server)).toBeLessThan(limitBytes);
   });
 
+  test('scripts that pass values of megabytes fit on a nearly full server', async () => {
+    const [server, client] = await start();
+    const value = randomBytes(3 * MB);
+    await client.call('SET', 'large', value);
+    await copyUntil(client, 0.95);
+    const reading = "local bytes = 0 for i = 1, 40 do bytes = bytes + #redis.call('GET', 'large') end return bytes";
+    expect(await client.call('EVAL', reading, 0)).toBe(40 * value.length);
+    const swapping = ['EVAL', "return #redis.call('SET', 'large', ARGV[1], 'GET')", 0, value];
+    for (let i = 0; i < 20; i++) expect(await client.call(...swapping)).toBe(value.length);
+    expect(peakBytesOf(server)).toBeLessThan(limitBytes);
+  });
+
   test('a SORT whose copies would not fit is refused, and one of a part is served', async () => {
     const [server, client] = await start();
     for (let i = 0; i < 400; i++) await client.call('RPUSH', 'l', ...Array(100).fill('abcdefghij'.repeat(200)));
