@@ -6,6 +6,7 @@
 import { assert } from '../base/assert.ts';
 import { backlogBlockBytes, backlogSpareBlocksMax } from '../base/capacities.ts';
 import { copyBytes } from '../base/copy-bytes.ts';
+import { freeBuffer } from '../base/spare-memory.ts';
 
 export class Backlog {
   /** The position behind the last byte. */
@@ -58,7 +59,10 @@ export class Backlog {
     this.#start = Math.max(this.#start, Math.min(position, this.end));
     const count = Math.floor((this.#start - this.#origin) / backlogBlockBytes);
     if (count === 0) return;
-    this.#spare.push(...this.#blocks.splice(0, count).slice(0, backlogSpareBlocksMax - this.#spare.length));
+    for (const block of this.#blocks.splice(0, count)) {
+      if (this.#spare.length < backlogSpareBlocksMax) this.#spare.push(block);
+      else freeBuffer(block);
+    }
     this.#origin += count * backlogBlockBytes;
   }
 }

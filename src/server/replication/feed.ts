@@ -25,6 +25,9 @@ const slowLookMs = 2;
 /** Timers are not exact: a ping that is due a moment after this second's look is sent now. */
 const pingToleranceMs = 500;
 
+/** The limit of the process is checked after so many bytes of the stream. */
+const checkedBytes = 2 ** 20;
+
 const ping = encodeRequest('PING');
 /** A sign of life for replicas that wait for a data set, which they do not take for an answer. */
 const emptyLine = Buffer.from('\n');
@@ -42,6 +45,8 @@ export class Feed {
   isForReadersAlone = false;
   #looksAgain = false;
   #pingedMs = 0;
+  /** The offset at which the limit of the process was last checked. */
+  #checkedOffset = 0;
   /** Whether nothing is added to the stream any more but changes. */
   isQuiet = false;
   /** Where the last question in the stream begins and ends. */
@@ -67,6 +72,7 @@ export class Feed {
   /** Begins to keep the stream. */
   begin(): void {
     this.backlog ??= new Backlog(this.history.offset);
+    this.#checkedOffset = this.history.offset;
     this.#lonelySinceMs = this.#host.clock.now();
   }
 
@@ -136,6 +142,7 @@ export class Feed {
     const { backlog } = this;
     if (backlog === undefined) return;
     assert(backlog.end === this.history.offset, 'the backlog ends at the replication offset');
+    if (backlog.end - this.#checkedOffset >= checkedBytes) this.#spareProcess(backlog);
     let needed = backlog.end - this.backlogBytes;
     let isBehind = false;
     for (const replica of this.#replicas.values()) {
@@ -257,8 +264,25 @@ export class Feed {
       (replica.overSinceMs > 0 && nowMs - replica.overSinceMs > softSeconds * 1000);
     if (replica.acknowledged > 0 && this.history.offset - replica.acknowledged < softBytes) replica.hasCaughtUp = true;
     if (!isTooSlow || this.isAwaited(replica) || this.#mayOwe(replica, owedBytes)) return;
-    logger.warning(`Client ${replica.name} closed for overcoming of output buffer limits: it is a replica that lacks ${owedBytes} bytes`);
-    door.closeNow(session);
+    this.#closeForLag(replica);
+  }
+
+  /** Writes that cannot be refused, as in a script that begins with a pop, can fill the process within a second. */
+  #spareProcess(backlog: Backlog): void {
+    const { process } = this.#host.pool.control.memory;
+    this.#checkedOffset = backlog.end;
+    for (const replica of this.#replicas.values()) {
+      const holdsMuch = this.owedBytes(replica) > this.backlogBytes + process.clientBytesMin;
+      if (holdsMuch && !this.isAwaited(replica) && process.exceeds('criticalBytes')) this.#closeForLag(replica);
+    }
+  }
+
+  #closeForLag(replica: Replica): void {
+    const { door, logger } = this.#host;
+    const reason = `it is a replica that lacks ${this.owedBytes(replica)} bytes`;
+    logger.warning(`Client ${replica.name} closed for overcoming of output buffer limits: ${reason}`);
+    this.remove(replica.session);
+    door.closeNow(replica.session);
   }
 
   /** Whether keys would be evicted or writes refused for a replica's lag, beyond its share of the process. */

@@ -1,7 +1,8 @@
 /** The peak of the resident size stays below the limit of the process, without a maxmemory. */
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { afterEach, describe, expect, test } from 'vitest';
+import { createConnection } from 'node:net';
+import { afterEach, describe, expect, onTestFinished, test } from 'vitest';
 import { memoryReturn } from '../../../src/base/system-memory.ts';
 import { encodeCommand, type RespClient, type Word } from '../../support/resp-client.ts';
 import type { Server } from '../../support/server.ts';
@@ -306,6 +307,19 @@ describe.runIf(memoryReturn() !== undefined)('within its limit', () => {
     expect(peakBytesOf(server)).toBeLessThan(limitBytes);
     await client.call('CONFIG', 'SET', 'maxmemory-process', 0);
     expect(await search()).toBe(`*1\r\n:${count}\r\n`);
+  });
+
+  test('a replica that takes nothing is closed before writes that cannot be refused fill the process', async () => {
+    const [server, client] = await start({ 'repl-diskless-sync-delay': '0' });
+    await copyUntil(client, 0.95);
+    const replica = createConnection(server.address.port, '127.0.0.1').on('error', () => undefined);
+    onTestFinished(() => void replica.destroy());
+    replica.write(encodeCommand(['PSYNC', '?', '-1']));
+    await until('the snapshot is being sent', async () => String(await client.call('INFO')).includes('send_bulk'));
+    const replacing = ['EVAL', "redis.call('DEL', 'a') return redis.call('SET', 'a', ARGV[1])", 0, randomBytes(MB / 2)];
+    for (let i = 0; i < 300; i++) expect(await client.call(...replacing)).toBe('OK');
+    expect(await figure(client, 'connected_slaves')).toBe(0);
+    expect(peakBytesOf(server)).toBeLessThan(limitBytes);
   });
 
   test('a replica that is too small falls behind, and catches up once it has room', async () => {
