@@ -5,6 +5,7 @@
 const zeros = 0x30303030;
 const lineEnd = 0x0a0d;
 const minus = 0x2d;
+const dollar = 0x24;
 
 /** Prints a type byte, a safe integer and CR LF. */
 export function writeNumberLine(view: DataView, pos: number, typeByte: number, n: number): number {
@@ -20,6 +21,14 @@ export function writeNumberLine(view: DataView, pos: number, typeByte: number, n
   }
   view.setUint8(pos, typeByte);
   return writeLineEnd(view, writeNumber(view, pos + 1, n));
+}
+
+/** Prints a safe integer as a bulk string. The digits come first, behind room for a length of one digit or two. */
+export function writeBulkInteger(view: DataView, pos: number, n: number): number {
+  const start = pos + (n > -1e8 && n < 1e9 ? 4 : 5);
+  const end = writeNumber(view, start, n);
+  writeNumberLine(view, pos, dollar, end - start);
+  return writeLineEnd(view, end);
 }
 
 export function writeLineEnd(view: DataView, pos: number): number {

@@ -433,10 +433,10 @@ export class Control {
     if (wasGated !== isGated) Atomics.xor(this.#gated, door >> 5, 1 << door);
   }
 
-  /** Returns the first gated door from `from` on; -1 if there is none. */
+  /** Returns the first gated door from `from` on, or -1. The caller has published its progress atomically before. */
   nextGated(from: number): number {
     for (let door = from; door < this.doorCount; door = (door | 31) + 1) {
-      const bits = Atomics.load(this.#gated, door >> 5) >> door;
+      const bits = readAfterAtomic(this.#gated, door >> 5) >> door;
       if (bits !== 0) return door + 31 - Math.clz32(bits & -bits);
     }
     return -1;

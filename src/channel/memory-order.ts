@@ -80,6 +80,33 @@ export class OrderedFloats {
     this.#f64[index * this.#stride] = value;
     fence();
   }
+}
+
+/** A float for each thread or shard, which is Infinity most of the time. Those that were never set cost no reader. */
+export class LowWaterMarks extends OrderedFloats {
+  readonly #f64: Float64Array;
+  /** Holds the number of floats up to the last one that has ever been below Infinity. */
+  readonly #used: Int32Array;
+
+  constructor(floats: Float64Array, used: Int32Array) {
+    super(floats);
+    this.#f64 = floats;
+    this.#used = used;
+  }
+
+  /** Prepares new memory. */
+  format(): void {
+    this.#f64.fill(Infinity);
+  }
+
+  override set(index: number, value: number): void {
+    const used = this.#used;
+    const neededCount = value === Infinity ? 0 : index + 1;
+    for (let count = readAfterAtomic(used, 0); count < neededCount; count = Atomics.load(used, 0)) {
+      Atomics.compareExchange(used, 0, count, neededCount);
+    }
+    super.set(index, value);
+  }
 
   /** Returns the lowest. They are read in no order among themselves. */
   lowest(): number {
@@ -98,7 +125,7 @@ export class OrderedFloats {
   #lowest(): number {
     const f64 = this.#f64;
     let lowest = Infinity;
-    for (let at = 0; at < f64.length; at += this.#stride) if (f64[at]! < lowest) lowest = f64[at]!;
+    for (let at = readAfterAtomic(this.#used, 0) - 1; at >= 0; at--) if (f64[at]! < lowest) lowest = f64[at]!;
     return lowest;
   }
 }

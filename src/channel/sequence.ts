@@ -12,7 +12,7 @@ import { assert } from '../base/assert.ts';
 import { maxLaneParts } from '../base/capacities.ts';
 import { firstCount } from '../base/head-start.ts';
 import type { Layout } from './layout.ts';
-import { OrderedFloats, readAfterAtomic } from './memory-order.ts';
+import { LowWaterMarks, OrderedFloats, readAfterAtomic } from './memory-order.ts';
 import { PlaceCounter } from './place-counter.ts';
 import { placeBehind, rankOfPart } from './position.ts';
 
@@ -38,9 +38,9 @@ const lineFloats = 8;
 export class Sequence {
   readonly #counter: PlaceCounter;
   readonly #lastTicket: Int32Array;
-  readonly #horizons: readonly OrderedFloats[];
+  readonly #horizons: readonly LowWaterMarks[];
   /** By shard: the place of the messages that it is sending. */
-  readonly #sending: OrderedFloats;
+  readonly #sending: LowWaterMarks;
   /** By shard: its queue. The frozen counter guards the tail, and the shard's lock the head. */
   readonly #entries: Uint8Array;
   readonly #tails: Int32Array;
@@ -50,20 +50,16 @@ export class Sequence {
   /** By shard: the place and the run that it executes next, while other shards need to know (shard/wait-order.ts). */
   readonly #nextPlaces: OrderedFloats;
   readonly #nextRuns: Int32Array;
-  readonly #shardCount: number = 0;
-  readonly #doorCount: number = 0;
   readonly #queueLength: number = 0;
   #isKept = false;
 
   constructor(layout: Layout, shardCount: number, doorCount: number) {
-    this.#shardCount = shardCount;
-    this.#doorCount = doorCount;
     // A part leaves its queue only after it has been answered, so the queue has room beyond what all lanes hold.
     this.#queueLength = 2 ** Math.ceil(Math.log2(doorCount * maxLaneParts + 1));
     this.#counter = new PlaceCounter(layout);
     this.#lastTicket = layout.words(1);
-    this.#horizons = Object.values(Horizon).map(() => new OrderedFloats(layout.floats(doorCount)));
-    this.#sending = new OrderedFloats(layout.floats(shardCount));
+    this.#horizons = Object.values(Horizon).map(() => new LowWaterMarks(layout.floats(doorCount), layout.words(1)));
+    this.#sending = new LowWaterMarks(layout.floats(shardCount), layout.words(1));
     this.#tails = layout.words(shardCount * lineWords);
     this.#heads = layout.words(shardCount * lineWords);
     this.#shardPlaces = layout.floats(shardCount * lineFloats);
@@ -77,10 +73,7 @@ export class Sequence {
     this.#counter.format(firstCount('place') >>> 0);
     this.#lastTicket[0] = firstCount('ticket');
     for (const ends of [this.#tails, this.#heads]) ends.fill(firstCount('place'));
-    for (const horizons of this.#horizons) {
-      for (let door = 0; door < this.#doorCount; door++) horizons.set(door, Infinity);
-    }
-    for (let shard = 0; shard < this.#shardCount; shard++) this.endMessages(shard);
+    for (const marks of [...this.#horizons, this.#sending]) marks.format();
   }
 
   // Doors.

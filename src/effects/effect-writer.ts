@@ -8,11 +8,10 @@
  */
 import { assert } from '../base/assert.ts';
 import { copyBytes } from '../base/copy-bytes.ts';
-import { integerLength } from '../base/decimal.ts';
 import { storeArgument } from '../base/store-bytes.ts';
 import type { Sequence } from '../channel/sequence.ts';
 import type { UnsavedSlots } from '../channel/unsaved-slots.ts';
-import { writeLineEnd, writeNumber, writeNumberLine } from '../base/digit-words.ts';
+import { writeBulkInteger, writeLineEnd, writeNumber, writeNumberLine } from '../base/digit-words.ts';
 import type { ChangedKey } from './changed-key.ts';
 import { LogWord, TransactionState } from './effect-log.ts';
 import type { EffectLog } from './effect-log.ts';
@@ -26,6 +25,8 @@ const dollar = 0x24;
 const colon = 0x3a;
 /** The most bytes that surround an argument: `$`, ten digits and two line ends. */
 const maxFrameBytes = 15;
+/** A safe integer with its frame, and what digit-words.ts overwrites behind it. */
+const integerBytesMax = 32;
 
 const multi = wordsOf('*1\r\n$5\r\nMULTI\r\n');
 const exec = wordsOf('*1\r\n$4\r\nEXEC\r\n');
@@ -123,10 +124,11 @@ export class EffectWriter implements Effects {
   integer(n: number): void {
     if (this.#words[LogWord.enabled] === 0) return;
     assert(Number.isSafeInteger(n), 'an integer effect argument is exact');
-    this.log.missingArguments--;
-    this.#putLine(
-      writeLineEnd(lineView, writeNumber(lineView, writeNumberLine(lineView, 0, dollar, integerLength(n)), n)),
-    );
+    const { log } = this;
+    log.missingArguments--;
+    const at = log.placeFor(integerBytesMax);
+    if (at < 0) this.#putLine(writeBulkInteger(lineView, 0, n));
+    else log.advance(writeBulkInteger(log.view, at, n) - at);
   }
 
   text(s: string): void {

@@ -9,12 +9,15 @@ import type { LogControl } from './log-control.ts';
 const [slowMs, bytesPerMs] = [0.5, 256 * 1024];
 /** Fewer slow writes in a row may be those of a thread that was preempted. */
 const slowCountMin = 4;
+/** Behind a quick write so many are not timed. */
+const untimedCount = 7;
 
 export class WriteTimer {
   readonly #control: LogControl;
   readonly #clock: Pick<Clock, 'uptimeMs'>;
   #beganMs = 0;
   #slowCount = 0;
+  #untimedLeft = 0;
 
   constructor(control: LogControl, clock: Pick<Clock, 'uptimeMs'>) {
     this.#control = control;
@@ -22,14 +25,19 @@ export class WriteTimer {
   }
 
   begin(): void {
-    this.#beganMs = this.#clock.uptimeMs();
+    if (this.#untimedLeft === 0) this.#beganMs = this.#clock.uptimeMs();
   }
 
   /** Returns whether the writes of this thread are slow. */
   end(byteCount: number): boolean {
     if (byteCount === 0) return false;
+    if (this.#untimedLeft > 0) {
+      this.#untimedLeft--;
+      return false;
+    }
     const isSlow = this.#clock.uptimeMs() - this.#beganMs > slowMs + byteCount / bytesPerMs;
     this.#slowCount = isSlow ? this.#slowCount + 1 : 0;
+    if (!isSlow) this.#untimedLeft = untimedCount;
     if (this.#slowCount < slowCountMin) return false;
     this.#slowCount = 0;
     this.#control.setWritesSlow(true);

@@ -15,7 +15,7 @@ import { shrinkRing } from '../base/system-memory.ts';
 import { DOUBLE_TEXT_BYTES_MAX, writeDouble } from '../base/format-double.ts';
 import { copyFew, copyWords, WordCopier, WORDS_MOST_BYTES } from '../base/word-copier.ts';
 import { growBuffer } from './buffer-sink.ts';
-import { writeLineEnd, writeNumber, writeNumberLine } from '../base/digit-words.ts';
+import { writeBulkInteger, writeLineEnd, writeNumberLine } from '../base/digit-words.ts';
 
 export interface ReplySink {
   /**
@@ -234,12 +234,7 @@ export class ReplyWriter {
   /** Writes a safe integer as a bulk string. */
   bulkInteger(n: number): void {
     if (this.end - this.pos < 2 * HEADER_BYTES) this.sink.makeRoom(this, 2 * HEADER_BYTES);
-    const view = (this.#view ??= viewOf(this.#bytes));
-    // The digits come first, behind room for a length of one digit or two.
-    const start = this.pos + (n > -1e8 && n < 1e9 ? 4 : 5);
-    const end = writeNumber(view, start, n);
-    writeNumberLine(view, this.pos, BULK, end - start);
-    this.pos = writeLineEnd(view, end);
+    this.pos = writeBulkInteger((this.#view ??= viewOf(this.#bytes)), this.pos, n);
   }
 
   bulkInteger64(n: bigint): void {

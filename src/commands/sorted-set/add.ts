@@ -4,6 +4,7 @@
  */
 import { DOUBLE_TEXT_BYTES_MAX, writeDouble } from '../../base/format-double.ts';
 import { parseDouble } from '../../base/parse-double.ts';
+import type { Effects } from '../../effects/effects.ts';
 import { KeyEvent } from '../../effects/key-events.ts';
 import { ValueType } from '../../keyspace/entry.ts';
 import { NewMember } from '../../keyspace/sorted-sets/new-member.ts';
@@ -161,7 +162,7 @@ function logDecimal(call: Call, { first, scores }: Addition): void {
   beginEffect(call, 1, 'ZADD', call.argc - 1);
   for (let i = firstOption; i < call.argc; i++) {
     const isScore = i >= first && (i - first) % 2 === 0;
-    if (isScore) effects.bytes(scoreText, 0, writeDouble(scoreText, 0, scores[(i - first) >>> 1]!));
+    if (isScore) logNumber(effects, scores[(i - first) >>> 1]!);
     else effects.bytes(call.bytes, call.offset(i), call.length(i));
   }
 }
@@ -171,8 +172,13 @@ function logScore(call: Call, member: number, score: number): void {
   if (!effects.enabled) return;
   noteChange(call, 1, KeyEvent.zincr);
   beginEffect(call, 1, 'ZADD', 3);
-  effects.bytes(scoreText, 0, writeDouble(scoreText, 0, score));
+  logNumber(effects, score);
   effects.bytes(call.bytes, call.offset(member), call.length(member));
+}
+
+function logNumber(effects: Effects, score: number): void {
+  if (score !== 0 && Number.isSafeInteger(score)) effects.integer(score);
+  else effects.bytes(scoreText, 0, writeDouble(scoreText, 0, score));
 }
 
 function replyNothing(call: Call, { flags }: Addition): void {

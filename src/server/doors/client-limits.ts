@@ -32,7 +32,8 @@ export class ClientLimits {
       return this.#logOver(session, 'maxmemory-process');
     }
     const { config, clock } = this.#host;
-    const { hardBytes, softBytes, softSeconds } = config.values['client-output-buffer-limit'][session.subscriptions === undefined ? 'normal' : 'pubsub'];
+    const limits = config.values['client-output-buffer-limit'];
+    const { hardBytes, softBytes, softSeconds } = session.subscriptions === undefined ? limits.normal : limits.pubsub;
     if ((hardBytes === 0 && softBytes === 0) || session.who.isReplica || (session.modes.isShared && session.subscriptions === undefined)) return false;
     const pendingBytes = session.connection.output.pendingBytes + session.replies.earlyBytes;
     if (hardBytes > 0 && pendingBytes >= hardBytes) return this.#logOver(session);

@@ -118,9 +118,11 @@ export class Exchanges {
       ['EXPIRE', session, 1800],
       ['ZADD', this.#isCluster ? `{${this.#tag}}ending` : 'ending', this.#below(2e9), session],
     ];
+    const transaction = (): Command[] => [['MULTI'], ...touch(key()), ['EXEC']];
     return [
       ...times(3, () => [['HGETALL', key()]]),
-      ...times(3, () => [['MULTI'], ...touch(key()), ['EXEC']]),
+      ...times(2, transaction),
+      () => [...transaction(), ...transaction()],
       () => [['HSET', key(), 'user', this.#below(1e6), 'token', 'x'.repeat(40)]],
       () => [
         ['HGET', this.#pick([key(), 'index']), 'user'],

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { OrderedFloats } from '../../../src/channel/memory-order.ts';
+import { LowWaterMarks, OrderedFloats } from '../../../src/channel/memory-order.ts';
 import { SequenceLock } from '../../../src/channel/sequence-lock.ts';
 import { readSources } from '../source-tree.ts';
 
@@ -44,7 +44,7 @@ afterEach(() => void vi.restoreAllMocks());
 
 describe('shared memory', () => {
   it('has plain floats only where their order does not matter', () => {
-    const paths = shared.filter(({ code }) => /new Float64Array\([^)]*(buffer|marks|Shared)|(?<!new OrderedFloats\()(layout\.floats|floatsOver)\(/i.test(code)).map(({ path }) => path);
+    const paths = shared.filter(({ code }) => /new Float64Array\([^)]*(buffer|marks|Shared)|(?<!new (OrderedFloats|LowWaterMarks)\()(layout\.floats|floatsOver)\(/i.test(code)).map(({ path }) => path);
     expect(paths.filter((path) => !(path in plainFloats))).toEqual([]);
   });
 });
@@ -53,8 +53,9 @@ describe('ordered floats', () => {
   const buffer = new SharedArrayBuffer(3 * 64);
   const plain = new Float64Array(buffer);
   const floats = new OrderedFloats(plain.subarray(1), 8);
+  const marks = new LowWaterMarks(plain.subarray(8, 11), Int32Array.of(3));
 
-  it.each([['get', () => floats.get(1)], ['lowest', () => floats.lowest()]])('are read in order by %s', (_, read) => {
+  it.each([['get', () => floats.get(1)], ['lowest', () => marks.lowest()]])('are read in order by %s', (_, read) => {
     plain.fill(100);
     plain[2] = 0;
     // x64 keeps reads in order by itself, behind any call of `Atomics`. Others need two fences.
@@ -70,6 +71,15 @@ describe('ordered floats', () => {
     floats.set(2, 7);
     expect(seen).toEqual(process.arch === 'x64' ? [7] : [0, 7]);
   });
+});
+
+it('the lowest of low-water marks is found among all that other threads have set', () => {
+  const [floats, used] = [new Float64Array(new SharedArrayBuffer(32)), new Int32Array(new SharedArrayBuffer(4))];
+  const [writer, reader] = [new LowWaterMarks(floats, used), new LowWaterMarks(floats, used)];
+  writer.format();
+  const steps = [[3, Infinity], [1, 9], [3, 5], [0, 7], [3, Infinity], [0, Infinity], [1, Infinity]] as const;
+  const lowest = steps.map(([index, value]) => (writer.set(index, value), reader.lowest()));
+  expect(lowest).toEqual([Infinity, 9, 5, 5, 7, 9, Infinity]);
 });
 
 describe('a sequence lock', () => {
