@@ -247,9 +247,14 @@ export class Limit {
     return roomBytes > 0 && this.isFull() && this.usedBytes > roomBytes * (1 + overrunShare) + overrunBytes;
   }
 
-  /** Whether writes wait until the process has given memory back, which no eviction would hasten. */
+  /**
+   * Whether writes wait until the process has given memory back, which no eviction would hasten. A full server refuses
+   * them at once instead, until half of the reserve is used: it cannot refuse a script that begins with a pop.
+   */
   awaitsProcess(): boolean {
-    return this.#node.control.memory.process.pressure >= Pressure.waiting && this.db === allDatabases && !this.isFull();
+    const { process } = this.#node.control.memory;
+    if (process.pressure < Pressure.waiting || this.db !== allDatabases) return false;
+    return !this.isFull() || process.exceeds('criticalBytes');
   }
 
   /** Whether writes have to wait: memory is above the ceiling and can be freed, or it is not known yet whether it can. */

@@ -56,8 +56,11 @@ const [periodMsMin, periodMsMax] = [10, 1000];
 const trimmingMs = 100;
 /** Unless writes wait, or garbage exceeds this share of the reserve above the goal, it is collected no more often. */
 const [garbageShareMax, givingBackMs] = [1 / 2, 30_000];
-/** Until half of the reserve is used, a collection waits for this many times the duration of the last. */
-const givingBackPauseFactor = 3;
+/**
+ * A collection waits for so many times the duration of the last, until this share of the reserve is used. It takes up
+ * to a quarter of the reserve itself.
+ */
+const [givingBackPauseFactor, urgentShare] = [3, 3 / 8];
 /** Below this limit of a container Node's own file does not count, which the system can page out. */
 const smallLimitBytes = 256 * mib;
 /** About this much of that file is resident. Pages that the server has unmapped come back with the next load. */
@@ -388,7 +391,8 @@ export class ProcessLimit {
     }
     const hasGrown = outsideBytes > this.#settledBytes + this.#reserveBytes() / 4;
     const pauseMs = isAcute ? Math.min(givingBackMs, givingBackPauseFactor * this.#givingTookMs) : givingBackMs;
-    const isDue = hasGrown && (nowMs >= this.#givenBackMs + pauseMs || residentBytes > this.#shared.criticalBytes);
+    const isUrgent = residentBytes > this.#shared.goalBytes + this.#reserveBytes() * urgentShare;
+    const isDue = hasGrown && (nowMs >= this.#givenBackMs + pauseMs || isUrgent);
     if (this.#isGivingBack || !(isDue || this.#room.awaitsCollection || closedBytes > 0)) return;
     this.#isGivingBack = true;
     void threads.giveBack().finally(() => {

@@ -159,7 +159,7 @@ describe('the limit of the process', () => {
     expect(rig.usedBytes).toBeLessThan(70 * mib);
   });
 
-  it('collects garbage again at once when half of the reserve is used', () => {
+  it('collects garbage again at once when three eighths of the reserve are used', () => {
     const { world, look, endCollection } = open('noeviction', 256);
     const givingsAt = (outsideMb: number): number => {
       world.outsideBytes = outsideMb * mib;
@@ -169,7 +169,20 @@ describe('the limit of the process', () => {
       endCollection();
       return world.givings;
     };
-    expect([228, 228, 240].map(givingsAt)).toEqual([1, 1, 2]);
+    expect([228, 228, 233].map(givingsAt)).toEqual([1, 1, 2]);
+  });
+
+  it('holds the writes of a full server too while garbage takes half of the reserve', () => {
+    const { rig, world, control, residentBytes, look, write } = open('noeviction', 256);
+    const { process } = control.memory;
+    vi.spyOn(process, 'exceeds').mockImplementation((mark) => residentBytes() > process[mark]);
+    expect(write(110)).toBeLessThan(110);
+    const waitsAt = (residentMb: number): boolean => {
+      world.outsideBytes += residentMb * mib - residentBytes();
+      look();
+      return rig.limit.delaysWrites();
+    };
+    expect([[230, 240, 230].map(waitsAt), rig.limit.isFull()]).toEqual([[false, true, false], true]);
   });
 
   it('collects much garbage again as soon as the process is above its goal', () => {
