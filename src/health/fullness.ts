@@ -4,7 +4,8 @@ import type { Problem } from './problem.ts';
 import { bytesText } from './wording.ts';
 
 export const nearlyFullShare = 0.9;
-/** The code of the advice about replicas that do not compress. */
+/** The codes of the advice about memory, and about replicas that do not compress. */
+export const memoryNearlyFull = 'memory-nearly-full';
 export const replicaTooSmall = 'replica-does-not-compress';
 
 /** Returns the memory that cannot be freed, as a share of the nearer limit. */

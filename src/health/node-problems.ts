@@ -1,5 +1,5 @@
 /** Finds what is wrong with a node itself, in the fields of its INFO. A field that a server does not have finds nothing. */
-import { fullnessOf, isLimitedByProcess, nearlyFullShare } from './fullness.ts';
+import { fullnessOf, isLimitedByProcess, memoryNearlyFull, nearlyFullShare } from './fullness.ts';
 import { type Fields, rowsNamed } from './info-fields.ts';
 import { filesDiffer, type Level, type Problem, tlsFilesUnusable } from './problem.ts';
 import { bytesText } from './wording.ts';
@@ -126,7 +126,7 @@ function ofMemory(info: Fields, rejections: readonly string[]): Finding[] {
   const isNearlyFull = fullnessOf(info) >= nearlyFullShare && info.get('maxmemory_policy') === 'noeviction';
   return [
     isNearlyFull &&
-      problem('memory-nearly-full', 'advice', 'memory is nearly full', `Writes fail once it is. ${remedy}`),
+      problem(memoryNearlyFull, 'advice', 'memory is nearly full', `Writes fail once it is. ${remedy}`),
   ];
 }
 

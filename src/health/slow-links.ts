@@ -1,5 +1,5 @@
 /** Names slow links and disks outside a group, which has its own figures (group-problems.ts). */
-import { replicaTooSmall } from './fullness.ts';
+import { memoryNearlyFull, replicaTooSmall } from './fullness.ts';
 import { type Fields, rowsNamed } from './info-fields.ts';
 import type { Member } from './members.ts';
 import type { Problem } from './problem.ts';
@@ -34,7 +34,7 @@ export function slowBusProblems(info: Fields, members: readonly Member[]): Probl
 
 /** Whether `status` shows a problem as a warning, though it needs no repair. */
 export function isShownAsWarning({ code }: Problem): boolean {
-  return code === 'slow-link' || code === 'slow-member-disk' || code === replicaTooSmall;
+  return code === 'slow-link' || code === 'slow-member-disk' || code === replicaTooSmall || code === memoryNearlyFull;
 }
 
 function slowLink(peer: string, delayMs: number, effect: string): Problem {

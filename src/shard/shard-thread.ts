@@ -9,7 +9,7 @@ import type { MessagePort } from 'node:worker_threads';
 import { Clock } from '../base/clock.ts';
 import { LargeGarbage, noteGarbage, trimAllocator } from '../base/large-garbage.ts';
 import { type Loop, loopEnd, runLoop } from '../base/loop.ts';
-import { dropSpareMemory } from '../base/spare-memory.ts';
+import { dropSpareMemory, dropUnusedMemory } from '../base/spare-memory.ts';
 import { freeStartGarbage } from '../base/thread-start.ts';
 import { collectYoungGarbage } from '../base/young-garbage.ts';
 import { setSleeper } from '../base/sleep.ts';
@@ -256,6 +256,7 @@ export class ShardThread implements Loop {
 
   async #everySecond(): Promise<void> {
     this.#statisticsDueMs = nextTickMs(this.#clock, this.#owners.restMs || statisticsPeriodMs);
+    dropUnusedMemory();
     this.#garbage.everySecond();
     publishHeap(this.#stats);
     for (let shard = 0; shard < this.#dueMs.length; shard++) {

@@ -1,5 +1,5 @@
 /** Collects what `tessera group status` shows: the group as its primary sees it, or else the member that was named, and each member's own figures. */
-import { replicaTooSmall } from '../../health/fullness.ts';
+import { memoryNearlyFull, replicaTooSmall } from '../../health/fullness.ts';
 import type { GroupMember, GroupState } from '../../health/group-state.ts';
 import { needsRepair, type Problem } from '../../health/problem.ts';
 import { parseAddress } from '../arguments.ts';
@@ -109,6 +109,8 @@ export function statusOf(
   const ofGroup = seen.health.problems.filter(({ scope }) => scope === 'group');
   const slowness = ofGroup.filter(({ level }) => level === 'slow').map(problemText);
   const ofReplicas = answered.flatMap(({ health }) => health.problems.filter(({ code }) => code === replicaTooSmall));
+  const ofMemory = answered.flatMap(({ group, health }) =>
+    health.problems.filter(({ code }) => code === memoryNearlyFull).map(({ summary }) => `${group.myself}: ${summary}`));
   const problems = [
     ...(members.some(({ address }) => address === asked) ? [] : [`${asked} is not among the group's members`]),
     ...ofGroup.filter(({ level }) => level !== 'slow').map(problemText),
@@ -124,7 +126,7 @@ export function statusOf(
   ];
   return {
     name, isWell: problems.length === 0, epoch, primary, seenBy: myself, problems, differences: differencesFrom(seen, answered),
-    warnings: slowness.concat(ofReplicas.map(problemText), fileWarnings(answered, members.length)),
+    warnings: slowness.concat(ofReplicas.map(problemText), ofMemory, fileWarnings(answered, members.length)),
     members: members.map((member) => {
       const answer = answers.get(member.address);
       return typeof answer === 'object' ? { ...member, figures: figuresOf(answer.info), runId: answer.info.get('run_id') ?? '' } : { ...member, figures: null, runId: null };

@@ -150,7 +150,8 @@ function fullestShard({ info }: Watch): Measurement | [] {
 }
 
 function resident(watch: Watch): Measurement {
-  const [bytes, hostBytes] = [watch.now('used_memory_rss'), hostBytesOf(watch)];
+  const bytes = watch.now('used_memory_rss');
+  const hostBytes = Math.min(hostBytesOf(watch), watch.now('maxmemory_process') || Infinity);
   const roomBytes = watch.now('maxmemory_room');
   const isRoomFull = isLimitedByProcess(watch.info) && fullnessOf(watch.info) >= fullShare;
   return {
@@ -158,7 +159,7 @@ function resident(watch: Watch): Measurement {
     finding: (roomBytes > 0 ? isRoomFull : ratio(bytes, hostBytes) >= fullShare) && {
       code: 'host-memory-full',
       level: 'warning',
-      summary: 'the memory of the host or container is nearly used up',
+      summary: 'the process is near its memory limit',
       remedy: 'Keys are evicted or writes refused at this limit. Add memory, or raise maxmemory-process.',
     },
   };

@@ -26,7 +26,7 @@ import { type DoorNode, type NodeTasks, tellDoors } from './door-node.ts';
 import { makeTasks } from './door-tasks.ts';
 import { DoorView } from './door-view.ts';
 import { DoorForwarding } from './forwarding.ts';
-import { ReadPause } from './read-pause.ts';
+import { largeReplyBytes, ReadPause } from './read-pause.ts';
 import { type DenialReport, Guard, type GuardParts } from './guard.ts';
 
 /** What the members of a group tell each other all the time, which is no load of clients. */
@@ -229,6 +229,7 @@ export abstract class DoorDuties {
   }
 
   outputLimitReached(session: Session): boolean {
+    if (session.connection.output.pendingBytes >= largeReplyBytes) this.#readPause.check();
     return this.#limits.isOver(session);
   }
 

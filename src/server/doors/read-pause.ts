@@ -3,15 +3,20 @@
  * of server/process-limit.ts than the reserve holds, so it measures for itself.
  *
  * Above the goal, only clients in the middle of a command or a transaction are read, since they free memory when they
- * finish. Above the closing mark nobody is. The main thread closes clients if that does not help.
+ * finish. Above the closing mark nobody is. The main thread closes clients if that does not help. Clients may hold
+ * their whole share only until a quarter of the reserve is used.
  */
 import { dropShortLivedMemory } from '../../base/spare-memory.ts';
 import { processResidentBytes } from '../../base/system-memory.ts';
 import { Figure } from '../../channel/door-figures.ts';
+import { Pressure } from '../../channel/process-memory.ts';
 import { clientBytes } from '../../commands/connection/client-line.ts';
 import type { Session } from '../../door/clients/session.ts';
 import { countsForLimit } from './client-figures.ts';
 import type { DoorNode } from './door-node.ts';
+
+/** A door checks for a pause whenever it owes a client so much. */
+export const largeReplyBytes: number = 2 ** 20;
 
 const pollMs = 10;
 /** Clients are read again after this time, in case the memory is held by some that cannot be closed. */
@@ -51,7 +56,8 @@ export class ReadPause {
   #pauseIfDue(): boolean {
     const { door, pool } = this.#node;
     const { figures, memory } = pool.control;
-    const { limitBytes, goalBytes, closingBytes, clientShareBytes, clientBytesMin } = memory.process;
+    const { limitBytes, goalBytes, criticalBytes, closingBytes, clientShareBytes, clientBytesMin, pressure } =
+      memory.process;
     if (limitBytes === 0 || this.#residentBytes() <= goalBytes) return false;
     // Pools keep the buffers of clients that have finished or gone.
     dropShortLivedMemory();
@@ -59,11 +65,13 @@ export class ReadPause {
     if (residentBytes <= goalBytes) return false;
     const sessions = [...door.sessions].filter(mayPause);
     for (const { connection } of sessions) connection.input.releaseIfEmpty();
-    const heldBytes = sessions.reduce((sum, session) => sum + clientBytes(session), 0);
+    const heldBytes = sessions.reduce((sum, session) => sum + clientBytes(session) + lentBytes(session), 0);
     const elsewhereBytes = figures.sum(Figure.clientBytes) - figures.ofDoors[door.links.door]![Figure.clientBytes]!;
     const pausesAll = residentBytes > closingBytes;
-    const toleratedBytes = pausesAll ? clientBytesMin : clientShareBytes;
-    if (heldBytes < heldBytesMin || heldBytes + elsewhereBytes <= toleratedBytes) return false;
+    const toleratedBytes = residentBytes > (goalBytes + criticalBytes) / 2 ? clientBytesMin : clientShareBytes;
+    // A large value passes through several buffers of other threads, which no client's size includes.
+    const isUrgent = residentBytes > criticalBytes && pressure >= Pressure.waiting;
+    if (heldBytes < heldBytesMin || (heldBytes + elsewhereBytes <= toleratedBytes && !isUrgent)) return false;
     for (const session of sessions) {
       const isPaused = pausesAll || (session.connection.input.length === 0 && session.transaction === undefined);
       session.connection.pause(isPaused);
@@ -71,6 +79,11 @@ export class ReadPause {
     }
     return true;
   }
+}
+
+/** Returns the size of a large request that waits for a worker. To close its client would not free it. */
+function lentBytes({ replies }: Session): number {
+  return replies.batch?.lent?.bytes.length ?? 0;
 }
 
 /** The links of other nodes go on, and so do clients that CLIENT NO-EVICT protects. */

@@ -1,6 +1,7 @@
 /** Which clients a door stops reading from as the process fills, and that it always reads them again. */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { Control } from '../../../src/channel/control.ts';
+import { Pressure } from '../../../src/channel/process-memory.ts';
 import { ReadPause } from '../../../src/server/doors/read-pause.ts';
 import { InputBuffer } from '../../../src/socket/input-buffer.ts';
 
@@ -37,7 +38,7 @@ function open(unfinishedBytes: number) {
   const node = { clock: { uptimeMs: () => Date.now() }, door: { sessions, links: { door: 0 } }, pool: { control } };
   const pause = new ReadPause(node as never, () => world.residentBytes);
   const paused = (): number[] => sessions.flatMap(({ connection }, i) => (connection.isPaused ? i : []));
-  return { world, pause, paused };
+  return { world, pause, paused, sessions, process: control.memory.process };
 }
 
 beforeEach(() => void vi.useFakeTimers());
@@ -47,11 +48,31 @@ it.each([
   [100, 4, []],
   [110, 2, []],
   [110, 4, [0]],
+  [115, 2, [0]],
   [125, 2, [0, 1]],
   [125, 0.25, []],
 ])('at a resident size of %i, with %d MB of input, pauses the clients %j', (residentBytes, inputMb, expected) => {
   const { world, pause, paused } = open(inputMb * mib);
   world.residentBytes = residentBytes;
+  pause.check();
+  expect(paused()).toEqual(expected);
+});
+
+it('counts a large request that waits for a worker', () => {
+  const { world, pause, paused, sessions } = open(0);
+  Object.assign(sessions[1]!.replies, { batch: { lent: { bytes: new Uint8Array(4 * mib) } } });
+  world.residentBytes = 105;
+  pause.check();
+  expect(paused()).toEqual([0, 1]);
+});
+
+it.each([
+  [Pressure.short, []],
+  [Pressure.waiting, [0, 1]],
+])('with half of the reserve used and the pressure %i, a megabyte pauses the clients %j', (pressure, expected) => {
+  const { world, pause, paused, process } = open(mib);
+  process.setMarks({ clientBytesMin: 10 * mib } as never);
+  [world.residentBytes, process.pressure] = [125, pressure];
   pause.check();
   expect(paused()).toEqual(expected);
 });
