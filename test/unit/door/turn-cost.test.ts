@@ -53,8 +53,8 @@ describe.runIf(process.arch === 'x64').each([
     ['GET k', 'nothing', 7, 0],
     ['SET k v', 'nothing', 7, 0],
     ['GET k', 'an AOF and a stream', 7, 0],
-    ['SET k v', 'an AOF and a stream', 31, 1],
-    ['SET k v', 'an AOF and a polled stream', 18, 0],
+    ['SET k v', 'an AOF and a stream', 30, 1],
+    ['SET k v', 'an AOF and a polled stream', 17, 0],
   ])('%s with %s takes %i atomic operations and %i wake-ups', async (line, setUp, atomics, wakeUps) => {
     const rig = new DoorRig(shardCount, { doorCount, doorsExecute: true, logged: setUp.includes('AOF') });
     if (setUp.includes('AOF')) lendFiles(rig);
