@@ -1,4 +1,4 @@
-/** Memory for one value at a time. That for ordinary sizes is kept for good, and that for megabytes while it is in use. */
+/** Memory for one value at a time. It is kept for good for ordinary sizes, and for megabytes while it is in use. */
 import { addPool, freeBuffer, type Pool } from './spare-memory.ts';
 import { noteShortLived } from './young-garbage.ts';
 

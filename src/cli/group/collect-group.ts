@@ -109,8 +109,9 @@ export function statusOf(
   const ofGroup = seen.health.problems.filter(({ scope }) => scope === 'group');
   const slowness = ofGroup.filter(({ level }) => level === 'slow').map(problemText);
   const ofReplicas = answered.flatMap(({ health }) => health.problems.filter(({ code }) => code === replicaTooSmall));
-  const ofMemory = answered.flatMap(({ group, health }) =>
-    health.problems.filter(({ code }) => code === memoryNearlyFull).map(({ summary }) => `${group.myself}: ${summary}`));
+  const ofMemory = answered.flatMap(({ group, health }) => health.problems
+    .filter(({ code }) => code === memoryNearlyFull)
+    .map(({ summary }) => `${group.myself}: ${summary}`));
   const problems = [
     ...(members.some(({ address }) => address === asked) ? [] : [`${asked} is not among the group's members`]),
     ...ofGroup.filter(({ level }) => level !== 'slow').map(problemText),

@@ -44,7 +44,9 @@ afterEach(() => void vi.restoreAllMocks());
 
 describe('shared memory', () => {
   it('has plain floats only where their order does not matter', () => {
-    const paths = shared.filter(({ code }) => /new Float64Array\([^)]*(buffer|marks|Shared)|(?<!new (OrderedFloats|LowWaterMarks)\()(layout\.floats|floatsOver)\(/i.test(code)).map(({ path }) => path);
+    const ofBuffer = /new Float64Array\([^)]*(buffer|marks|Shared)/i;
+    const ofLayout = /(?<!new (OrderedFloats|LowWaterMarks)\()(layout\.floats|floatsOver)\(/i;
+    const paths = shared.filter(({ code }) => ofBuffer.test(code) || ofLayout.test(code)).map(({ path }) => path);
     expect(paths.filter((path) => !(path in plainFloats))).toEqual([]);
   });
 });
