@@ -1,7 +1,7 @@
 /** The versions that this program states, and its text for --version. */
 
 /** The program's version, the same as in package.json. */
-export const tesseraVersion = '1.0.0-rc.5';
+export const tesseraVersion = '1.0.0-rc.6';
 
 /** The commit that the program was built from, which build.ts puts here. */
 export const tesseraCommit = 'unbuilt';

@@ -29,7 +29,7 @@ export function plainExcessText(info: Fields): string | undefined {
   return `the data takes ${bytesText(plainBytes)} without compression, and ${limit} ${bytesText(limitBytes)}`;
 }
 
-/** Whether a version of Tessera is older than 1.0.0-rc.5, the first that loads and keeps all types compressed. */
+/** Whether a version of Tessera is older than rc.5, the first that loads and keeps all types compressed. */
 export function needsPlainMemory(version: string): boolean {
   return /^(0\.|1\.0\.0-rc\.[0-4](?!\d))/.test(version);
 }
@@ -41,7 +41,7 @@ export function plainReplicaProblems(info: Fields): Problem[] {
   // The handshake of rc.5 is that of rc.4, so a primary cannot tell the two apart.
   const detail =
     'With the same limit it evicts keys or refuses writes once it is promoted. Give it that much memory, ' +
-    'unless it is a Tessera 1.0.0-rc.5 with value-compression on, which compresses without saying so.';
+    'unless it is a Tessera rc.5 with value-compression on, which compresses without saying so.';
   return replicas.split(',').map((replica) => {
     const summary = `the replica ${replica} has not said that it compresses: ${excess}`;
     return { code: replicaTooSmall, level: 'advice', scope: 'node', summary, detail };

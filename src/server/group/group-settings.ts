@@ -33,7 +33,7 @@ export interface SettingsHost {
 
 const stampDigits = 16;
 /**
- * The defaults that rc.5 and the release after it have changed, by the `defaultsVersion` that had them. Stored settings
+ * The defaults that rc.5 and rc.6 have changed, by the `defaultsVersion` that had them. Stored settings
  * have a value for each directive, also if nobody has set it.
  */
 const formerDefaults: readonly Settings['directives'][] = [
