@@ -23,7 +23,8 @@ const spreads = {
 };
 type Case = readonly [policy: string, spread: keyof typeof spreads, limit: 'maxmemory' | 'database-maxmemory'];
 
-function hitRate([policy, spread, limit]: Case, shards: number): number {
+/** Also returns the size of the values that are cached in the end. */
+function play([policy, spread, limit]: Case, shards: number): { hitRate: number; keptBytes: number } {
   const rig = new EvictionRig(limit === 'maxmemory' ? policy : 'noeviction', shards);
   const { bench } = rig;
   const next = zipf(keyCount, 0.9, new Random(1));
@@ -45,6 +46,25 @@ function hitRate([policy, spread, limit]: Case, shards: number): number {
     }
   }
   expect(rig.limit.isExceeded()).toBe(false);
+  const items = Array.from({ length: keyCount }, (_, rank) => spreads[spread](rank));
+  const kept = items.filter(([key]) => bench.run(['EXISTS', key]) === ':1\r\n');
+  return { hitRate: hits / useCount, keptBytes: kept.reduce((sum, [, value]) => sum + value.length, 0) };
+}
+
+/** Returns the hit rate of a cache that draws each victim uniformly. */
+function uniformHitRate(spread: keyof typeof spreads, bytesMax: number): number {
+  const [next, random, cached] = [zipf(keyCount, 0.9, new Random(1)), new Random(2), [] as number[]];
+  const sizeOf = (rank: number) => spreads[spread](rank)[1].length;
+  let [hits, bytes] = [0, 0];
+  for (let use = -useCount / 5; use < useCount; use++) {
+    const rank = next();
+    if (cached.includes(rank)) {
+      if (use >= 0) hits++;
+      continue;
+    }
+    cached.push(rank);
+    for (bytes += sizeOf(rank); bytes > bytesMax;) bytes -= sizeOf(cached.splice(random.below(cached.length), 1)[0]!);
+  }
   return hits / useCount;
 }
 
@@ -52,9 +72,18 @@ const usual: Case = ['allkeys-lru', 'a hot hash tag', 'maxmemory'];
 const all = evictionPolicies.slice(1).flatMap(({ name }, i) =>
   Object.keys(spreads).map((spread, j) => [name, spread, (i + j) % 2 === 0 ? 'maxmemory' : 'database-maxmemory'] as Case));
 
-it.each(isLong ? all : [usual])('%s with %s under %s has the hit rate of one shard', (...each) => {
-  const [many, one] = [hitRate(each, 16), hitRate(each, 1)];
-  expect(many).toBeGreaterThan(one - 0.01);
+const isRandom = ([policy]: Case) => policy.endsWith('random');
+const ranked = isLong ? all.filter((each) => !isRandom(each)) : [usual];
+
+it.each(ranked)('%s with %s under %s has the hit rate of one shard', (...each) => {
+  expect(play(each, 16).hitRate).toBeGreaterThan(play(each, 1).hitRate - 0.01);
+});
+
+// One shard is no reference here: its samples go round a table, which spares new keys more often than chance does.
+it.runIf(isLong).each(all.filter(isRandom))('%s with %s under %s has the hit rate of uniform draws', (...each) => {
+  const [many, one] = [play(each, 16), play(each, 1)];
+  const uniform = uniformHitRate(each[1], one.keptBytes);
+  expect(Math.min(many.hitRate, one.hitRate)).toBeGreaterThan(uniform - 0.01);
 });
 
 /** Returns the share of reads that find their key, and the share that find its value in memory. */
