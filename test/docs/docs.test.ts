@@ -3,7 +3,6 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { resultOf, stalePages } from '../../bench/support/results.ts';
-import { suiteFiles } from '../../bench/support/suite.ts';
 import { brokenLinks } from './broken-links.ts';
 import { commandReference, referencePath } from './command-reference.ts';
 
@@ -26,8 +25,17 @@ test('the figures and charts that pages quote are those of bench/results', () =>
   expect(globSync(['*.md', 'docs/**/*.md'], { cwd: root }).filter((page) => read(page).includes('[?]('))).toEqual([]);
 });
 
-test('the chart and figures of the suite are those of its table (node bench/suite.ts)', () => {
-  for (const [file, text] of suiteFiles(resultOf('suite'))) expect(read(`bench/results/${file}`)).toBe(text);
+test('each result that a page quotes has been written by the bench', () => {
+  const pages = globSync(['*.md', 'docs/**/*.md'], { cwd: root }).map(read);
+  const quotes = pages.flatMap((page) => [...page.matchAll(/bench\/results\/([\w-]+)\.md "|<!-- \w+: ([\w-]+) -->/g)]);
+  const parts = [...new Set(quotes.map(([, figure, chart]) => figure ?? chart!))];
+  expect(parts).toContain('footprint');
+  expect(parts.filter((part) => !resultOf(part).includes(`- Command: \`npm run bench -- --parts ${part}`))).toEqual([]);
+});
+
+test("README's figures are from one machine", () => {
+  const parts = [...read('README.md').matchAll(/bench\/results\/([\w-]+)\.md "/g)].map(([, part]) => part!);
+  expect(new Set(parts.map((part) => /^- Machine: .*/m.exec(resultOf(part))![0])).size).toBe(1);
 });
 
 test.each([
