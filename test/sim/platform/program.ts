@@ -19,8 +19,15 @@ const scratchClasses = [
 ];
 const scratchDeclaration = new RegExp(`^const (\\w+ = new (?:${scratchClasses.join('|')})\\(\\);)`, 'gm');
 
-/** How the arrays are emptied in which a thread remembers something from one command to the next. */
+/**
+ * How a thread forgets what it remembers from one command to the next, and the caches that it fills by calls to the
+ * platform. It may be preempted at these, so a seed would otherwise depend on the seeds before it.
+ */
 const forgetting: Readonly<Record<string, string>> = {
+  'src/base/disk-space.ts': 'pending = undefined',
+  'src/base/host-limits.ts': 'known = undefined',
+  'src/server/threads/working-directory.ts': 'entered = undefined',
+  'src/socket/can-hand-over.ts': 'canHandOver = undefined',
   'src/keyspace/common-prefix.ts': 'sampleLengths.fill(0)',
   'src/structures/packed-node.ts': 'copies.length = 0',
 };
