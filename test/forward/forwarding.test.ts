@@ -66,7 +66,8 @@ describe.each<Entry>([
     const id = Number(await client.call('CLIENT', 'ID'));
     await succeed(third.own, 'CLIENT', 'PAUSE', 60_000, 'WRITE');
     onTestFinished(async () => void (await third.own.call('CLIENT', 'UNPAUSE')));
-    client.write(`${old.replaceAll('; ', '\r\n')}\r\n`);
+    // The local key's slot has to stay free of old writes, so that it shows that other writes go on.
+    client.write(`${old.replaceAll(` ${local} `, ' c ').replaceAll('; ', '\r\n')}\r\n`);
     await until('the old write waits at its owner', async () => (await blockedCount(third)) === 1);
     if (ending === 'closed') client.close();
     else await succeed(other, 'CLIENT', 'KILL', 'ID', id);
