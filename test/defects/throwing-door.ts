@@ -24,7 +24,7 @@ const unbroken = /\/src\/door\/client-defects\.ts$/;
 /** What these functions do concerns all clients. */
 const shared = new Set([
   'enqueue', 'publish', 'publishSoon', 'tryExecute', 'deliverAll', 'takeAll', 'work', 'plan', 'planTurn', 'soon',
-  'beginRead', 'endRead',
+  'beginRead', 'endRead', 'needsTurn', 'planSave',
 ]);
 /** These change numbers alone, and call nothing else before that is done. */
 const sure = new Set(['complete', 'completeOne', 'dropRun']);
