@@ -270,7 +270,10 @@ export abstract class Duplex extends EventEmitter {
   abstract _destroy(error: Error | null, done: Done): void;
 
   write(chunk: Uint8Array, done?: Done): boolean {
-    if (!this.destroyed) this._write(chunk, 'buffer', () => { if (done !== undefined) running().realm.inside.queueMicrotask(done); });
+    if (this.destroyed) return true;
+    // As Node's streams do.
+    const buffer = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
+    this._write(buffer, 'buffer', () => { if (done !== undefined) running().realm.inside.queueMicrotask(done); });
     return true;
   }
 
