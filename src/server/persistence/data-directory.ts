@@ -23,7 +23,7 @@ import { incrementName, manifestName } from '../../persistence/manifest.ts';
 import { PersistenceError } from '../../persistence/persistence-error.ts';
 import type { Host } from '../host.ts';
 import { reenterDirectory } from '../threads/working-directory.ts';
-import { neverUsedMs, noteVerdict, noteWrittenMs } from './dump-age.ts';
+import { neverUsedMs, noteVerdict, noteWrittenMs, tryNotedWrittenMs } from './dump-age.ts';
 import { findSetAsideFiles } from './set-aside-files.ts';
 
 type Surroundings = Pick<Host, 'clock' | 'config' | 'logger' | 'pool'>;
@@ -44,7 +44,7 @@ const secondsBetweenFileLooks = 10;
 export class DataDirectory {
   /** What has become of the files, as a clause; '' while they are in place. */
   loss = '';
-  /** The time that this process has last stored in `tessera.written`. */
+  /** The time in `tessera.written`. It is an earlier process's if this one could store none, as on a full disk. */
   notedMs: number | undefined;
   setAside: SetAsideFiles | undefined;
   readonly #host: Surroundings;
@@ -82,6 +82,7 @@ export class DataDirectory {
     if (dumpPath !== undefined) await noteVerdict(root, dumpPath, 'covered');
     const timeMs = isExport ? neverUsedMs : Math.floor(this.#host.clock.now());
     if (await noteWrittenMs(root, timeMs)) this.notedMs = timeMs;
+    else this.notedMs ??= tryNotedWrittenMs(root);
   }
 
   everySecond(): void {

@@ -73,6 +73,16 @@ export function notedWrittenMs(root: string, foreignSizes = ''): number | undefi
   return sizes === foreignSizes ? Number(time) : undefined;
 }
 
+/** Also returns undefined if the note cannot be read. */
+export function tryNotedWrittenMs(root: string): number | undefined {
+  try {
+    return notedWrittenMs(root);
+  } catch (error) {
+    ignoreSystemError(error);
+    return undefined;
+  }
+}
+
 /** Returns the first and the last millisecond at which the snapshot may have begun. */
 export function dumpTimes(path: string): { readonly firstMs: number; readonly lastMs: number } {
   const [, word, digits] = timeField.exec(endsOf(path).head.toString('latin1')) ?? [];

@@ -1,5 +1,5 @@
 /** A start with `appendonly yes` never serves an AOF that lacks writes of the snapshot beside it. */
-import { cpSync, globSync, readFileSync, renameSync, utimesSync, writeFileSync } from 'node:fs';
+import { cpSync, globSync, mkdirSync, readFileSync, renameSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { refusalOf } from '../../group/members.ts';
@@ -33,10 +33,16 @@ test('after the AOF was turned off, the start refuses until one of the two files
   expect(await (await start(copy)).client.call('GET', 'a')).toBe('old');
 });
 
-test('a crash between a snapshot and its note stops no start', async () => {
+test.each([true, false])('a crash before the note of a snapshot stops no start (start noted: %s)', async (isNoted) => {
   const dir = makeTempDir('unnoted');
-  const { server, client } = await start(dir);
+  let { server, client } = await start(dir);
   await client.call('SAVE');
+  if (!isNoted) {
+    await server.kill();
+    // The note's temporary file cannot be written, as on a full disk.
+    mkdirSync(join(dir, 'appendonlydir/tessera.written.new'));
+    ({ server, client } = await start(dir));
+  }
   const notes = globSync(join(dir, 'appendonlydir/tessera.{snapshot,written}'));
   const before = notes.map((path) => readFileSync(path));
   await client.pipeline([['SET', 'a', 'saved'], ['SAVE'], ['SET', 'a', 'logged']]);
