@@ -45,6 +45,8 @@ export class ReplyGate {
   readonly #control: Control;
   readonly #logControl: LogControl | undefined;
   readonly #clock: Pick<Clock, 'uptimeMs'>;
+  /** Whether `moveHorizons` has to wake the main thread. */
+  #owesWakeUp = false;
 
   constructor(
     door: number,
@@ -98,18 +100,20 @@ export class ReplyGate {
     return this.#isKept(shard, rounds.slots.logPositionOf(entry)) && sequence.isSavedUpTo(rounds.slots.placeOf(entry));
   }
 
-  /** Closes the open marks, and stamps those that wait for replicas. */
+  /** Closes the open marks, and stamps those that wait for replicas. `moveHorizons` has to follow. */
   closeMarks(marks: ReplyMarks): void {
     const { all } = marks;
-    const { isOn } = this.#control.rounds;
+    const { rounds } = this.#control;
+    const { isOn } = rounds;
     let round = 0;
     for (let i = marks.firstOpen; i < all.length; i++) {
       const mark = all[i]!;
       mark.isOpen = false;
       // Replicas may be waiting for the node's own commands.
-      if (isOn && mark.isGated && !mark.session!.who.isInternal) mark.round = round ||= this.#stamp();
+      if (isOn && mark.isGated && !mark.session!.who.isInternal) mark.round = round ||= rounds.stamp();
     }
     marks.firstOpen = all.length;
+    this.#owesWakeUp ||= round !== 0;
   }
 
   /** Judges the replies behind a closed mark. */
@@ -190,8 +194,17 @@ export class ReplyGate {
     return rounds.isVoid(place) ? Verdict.void : verdict;
   }
 
-  /** Moves this door's horizons behind those of its batches and marks that are executed, and saved. */
+  /**
+   * Moves this door's horizons behind those of its batches and marks that are executed, and saved. Only then does it wake
+   * the main thread, which so takes the stream and closes the round in one turn.
+   */
   moveHorizons(queued: readonly Batch[], marks: readonly ReplyMark[]): void {
+    this.#moveHorizons(queued, marks);
+    if (this.#owesWakeUp) this.#wakeMain();
+    this.#owesWakeUp = false;
+  }
+
+  #moveHorizons(queued: readonly Batch[], marks: readonly ReplyMark[]): void {
     let executed = Infinity;
     let saved = Infinity;
     for (let i = 0; i < marks.length; i++) {
@@ -216,13 +229,13 @@ export class ReplyGate {
       const batch = queued[i]!;
       if (batch.place < before || !batch.isCrossed || (batch.traits & Trait.writes) === 0) continue;
       this.onWhole?.(batch);
-      // So the main thread is woken once, for the stream and for the round. A private batch may be the node's own, which needs none.
+      // A private batch may be the node's own, which needs no round.
       if (rounds.isOn && batch.round === 0 && !batch.isPrivate) isStamped = (batch.round = rounds.stamp()) !== 0;
     }
     if (executed !== before) sequence.setHorizon(door, Horizon.executed, executed);
     sequence.setHorizon(door, Horizon.saved, saved);
     if (doorCount > 1) this.#control.wakeGatedDoors();
-    if (isStamped || (door !== 0 && this.#links[0]!.effects?.streamNumber !== 0)) this.#wakeMain();
+    this.#owesWakeUp ||= isStamped || (door !== 0 && this.#links[0]!.effects?.streamNumber !== 0);
   }
 
   /** Whether the files have all that the replies of a batch so far depend on. It is for assertions, and does not ask the policy, which may change. */

@@ -40,8 +40,9 @@ export class RoundKeeper {
     return this.#closed[0]?.offset;
   }
 
+  /** The number of closed rounds whose end is in the stream. The others wait for a door, and not for an answer. */
   get count(): number {
-    return this.#closed.length;
+    return this.#closed.findLastIndex(hasEnd) + 1;
   }
 
   get newestAtMs(): number {
@@ -119,4 +120,8 @@ export class RoundKeeper {
     control.wakeGatedDoors();
     while (this.#waiting.length > 0 && this.#rounds.isReleased(this.#waiting[0]!.round)) this.#waiting.shift()!.resolve();
   }
+}
+
+function hasEnd({ offset }: ClosedRound): boolean {
+  return offset !== Infinity;
 }

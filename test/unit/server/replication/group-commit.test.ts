@@ -1,6 +1,7 @@
 /** Writes gather only behind rounds that wait, and a turn always ends that. */
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { GroupCommit } from '../../../../src/server/replication/group-commit.ts';
+import { RoundKeeper } from '../../../../src/server/replication/round-keeper.ts';
 
 /** Returns a primary whose `turn` closes a round unless it gathers. */
 function open() {
@@ -71,4 +72,21 @@ test('a timer that was set for an earlier round is set again', () => {
   expect(rounds.count).toBe(2);
   vi.advanceTimersByTime(1);
   expect(rounds.count).toBe(3);
+});
+
+test('writes never gather behind a round whose end is not in the stream, since no answer would end that', () => {
+  const control = { rounds: { close: () => 1, hasLease: false } };
+  const clock = { uptimeMs: () => 0 };
+  const keeper = new RoundKeeper({ pool: { control }, clock } as never);
+  const commit = new GroupCommit(
+    { clock, logControl: { setStreamPolled() {} }, door: { planTurn() {} } } as never,
+    keeper,
+  );
+  const ends: ((offset: number) => void)[] = [];
+  for (let i = 0; i < 3; i++) keeper.close((found) => ends.push(found));
+  commit.beginIfBusy();
+  expect(commit.isGathering).toBe(false);
+  ends[0]!(10_000);
+  commit.beginIfBusy();
+  expect(commit.isGathering).toBe(true);
 });
