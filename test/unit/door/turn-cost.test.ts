@@ -63,3 +63,20 @@ describe.runIf(process.arch === 'x64').each([
     expect(await costOf(rig, line)).toEqual({ atomics, wakeUps });
   });
 });
+
+it('a write over several shards wakes the main thread once, when its round can be closed with all of it', async () => {
+  const rig = new DoorRig(3, { doorCount: 2, doorsExecute: true, logged: true });
+  const { control } = rig;
+  lendFiles(rig);
+  openStream(rig);
+  control.rounds.turnOn();
+  const seen: unknown[] = [];
+  const wakeDoor = control.wakeDoor.bind(control);
+  control.wakeDoor = (door = 0) => {
+    if (door === 0) seen.push([control.rounds.isWanted, control.sequence.horizon(Horizon.saved)]);
+    wakeDoor(door);
+  };
+  rig.connect('tcp', 1).send(`SET ${rig.keyOf(0)} 1`, `SET ${rig.keyOf(1)} 1`);
+  await rig.settle();
+  expect(seen).toEqual([[true, Infinity]]);
+});
