@@ -22,8 +22,6 @@ export class RoundKeeper {
   voidCount = 0;
   /** The bytes of the stream between the last two rounds whose offsets are known. */
   newestBytes = 0;
-  /** On a primary, the offset up to which no replica owes an answer. */
-  answeredOffset = 0;
   #newestOffset = 0;
   readonly #host: Surroundings;
   readonly #rounds: Rounds;
@@ -42,11 +40,9 @@ export class RoundKeeper {
     return this.#closed[0]?.offset;
   }
 
-  /** The number of closed rounds for which replicas owe an answer. Others wait for a door or for the disk. */
+  /** The number of closed rounds whose end is in the stream. The others wait for a door, and not for an answer. */
   get count(): number {
-    let count = 0;
-    for (const { offset } of this.#closed) if (offset > this.answeredOffset && offset !== Infinity) count++;
-    return count;
+    return this.#closed.findLastIndex(hasEnd) + 1;
   }
 
   get newestAtMs(): number {
@@ -124,4 +120,8 @@ export class RoundKeeper {
     control.wakeGatedDoors();
     while (this.#waiting.length > 0 && this.#rounds.isReleased(this.#waiting[0]!.round)) this.#waiting.shift()!.resolve();
   }
+}
+
+function hasEnd({ offset }: ClosedRound): boolean {
+  return offset !== Infinity;
 }

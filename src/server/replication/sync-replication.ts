@@ -180,23 +180,16 @@ export class SyncReplication {
     if (primary !== undefined) this.#parts.feed.pump();
     if (primary !== undefined) this.reach.advance();
     this.#brake.look();
-    if (primary !== undefined) return this.#releaseAsPrimary(primary);
+    // More is also committed without an answer: when this node's own sync ends, or a replica is given up.
+    primary?.tellCommit();
     if (rounds.awaitedOffset === undefined) return;
+    primary?.noteAwaited();
+    if (primary !== undefined) {
+      return rounds.release(Math.min(primary.commitOffset, this.reach.recordedOffset()), primary.leaseUntilMs);
+    }
     // What is executed without a primary or a link has seen no data.
     rounds.release(replica.isLinked ? replica.commitOffset : Infinity);
     if (rounds.awaitedOffset !== undefined) replica.awaitCommit(rounds.awaitedOffset);
-  }
-
-  #releaseAsPrimary(primary: SyncPrimary): void {
-    const rounds = this.#rounds;
-    const { awaitedOffset } = rounds;
-    const commitOffset = (rounds.answeredOffset = primary.commitOffset);
-    // More is also committed without an answer: when this node's own sync ends, or a replica is given up.
-    primary.tellCommit();
-    if (awaitedOffset === undefined) return;
-    primary.noteAwaited();
-    if (awaitedOffset > commitOffset) return;
-    rounds.release(Math.min(commitOffset, this.reach.recordedOffset()), primary.leaseUntilMs);
   }
 
   /** Resolves with whether the reply to a command of the main thread may leave, once `outcome` has and all that it has seen is committed. */

@@ -74,7 +74,7 @@ test('a timer that was set for an earlier round is set again', () => {
   expect(rounds.count).toBe(3);
 });
 
-test('writes gather only while replicas owe an answer, and not behind a round that waits for a door or the disk', () => {
+test('writes never gather behind a round whose end is not in the stream, since no answer would end that', () => {
   const control = { rounds: { close: () => 1, hasLease: false } };
   const clock = { uptimeMs: () => 0 };
   const keeper = new RoundKeeper({ pool: { control }, clock } as never);
@@ -89,7 +89,4 @@ test('writes gather only while replicas owe an answer, and not behind a round th
   ends[0]!(10_000);
   commit.beginIfBusy();
   expect(commit.isGathering).toBe(true);
-  keeper.answeredOffset = 10_000;
-  commit.endIfDue();
-  expect(commit.isGathering).toBe(false);
 });
