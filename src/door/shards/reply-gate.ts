@@ -195,8 +195,8 @@ export class ReplyGate {
   }
 
   /**
-   * Moves this door's horizons behind those of its batches and marks that are executed, and saved. Only then does it wake
-   * the main thread, which so takes the stream and closes the round in one turn.
+   * Moves this door's horizons behind those of its batches and marks that are executed, and saved. Only then does it
+   * wake the main thread, which so takes the stream and closes the round in one turn.
    */
   moveHorizons(queued: readonly Batch[], marks: readonly ReplyMark[]): void {
     this.#moveHorizons(queued, marks);
